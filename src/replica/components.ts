@@ -138,6 +138,7 @@ export function createComponents(options: ReplicaOptions, loaded: StateMachine) 
     peers,
     monitors,
     alarms,
+    backlogs,
     consistencyCheck,
     peerQueries,
     persister,

@@ -5,6 +5,7 @@ import type { Consensus } from './consensus.js';
 import type { ConsistencyCheck } from './integrity/consistency-check.js';
 import type { Peers } from './membership/peers.js';
 import type { AlarmKind, Alarms } from './monitor/alarms.js';
+import type { Backlogs } from './monitor/backlogs.js';
 import type { Monitors } from './monitor/monitors.js';
 import type { ReplicaOptions } from './options.js';
 import type { PeerQueries } from './peer-queries.js';
@@ -20,6 +21,7 @@ interface Dependencies {
   readonly peers: Pick<Peers, 'list' | 'bootstrap' | 'upgrade'>;
   readonly monitors: Pick<Monitors, 'wallMs' | 'hasSteppedAside' | 'isFitToLead'>;
   readonly alarms: Pick<Alarms, 'list'>;
+  readonly backlogs: Pick<Backlogs, 'has'>;
   readonly consistencyCheck: Pick<ConsistencyCheck, 'differsFromMajority'>;
   readonly peerQueries: Pick<PeerQueries, 'linkTo'>;
   readonly persister: Pick<Persister, 'busy'>;
@@ -97,10 +99,10 @@ export class LeaderDuties {
 
   /** Returns the members that are serving their clients, as far as this leader knows. */
   private servingMembers(): MemberId[] {
-    const { consensus, alarms } = this.deps;
+    const { consensus, alarms, backlogs } = this.deps;
     const synced = consensus.raft.followers().flatMap(({ id, isSynced }) => (isSynced ? id : []));
     const displaces = (id: MemberId) =>
-      alarms.list.some(({ kind, member }) => member === id && displacingAlarms.has(kind));
+      backlogs.has(id) || alarms.list.some(({ kind, member }) => member === id && displacingAlarms.has(kind));
     return [this.options.identity.memberId, ...synced].filter((id) => !displaces(id));
   }
 }

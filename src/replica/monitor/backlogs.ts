@@ -41,6 +41,10 @@ export class Backlogs {
     return now - Math.min(...[...this.reports.values()].map(({ sinceMs }) => sinceMs));
   }
 
+  has(member: MemberId): boolean {
+    return this.reports.has(member);
+  }
+
   /** Call repeatedly while connections that have arrived at this member since `sinceMs` may be waiting. */
   report(sinceMs: number): void {
     this.own.set(sinceMs, lingerMs);

@@ -8,6 +8,8 @@ import type { Overload } from './overload.js';
 
 /** After this long, clients have given up and are backing off, and an operator should know. */
 const maxWaitMs = 15_000;
+/** This many grants and renewals show a reconnect storm. Fewer come from the odd client that starts, or has no choice. */
+const stormLeases = 32;
 
 interface Dependencies {
   readonly overload: Pick<Overload, 'report' | 'onReport'>;
@@ -17,20 +19,24 @@ interface Dependencies {
 }
 
 export class SlowAccepts {
-  /** True once this process has been asked to grant or renew a lease. Until then, its waiting clients probably have none. */
-  private servesLeases = false;
+  /** How many leases this process has been asked to grant or renew, and when it was first asked. */
+  private leases = 0;
+  private firstLeaseAt = Number.POSITIVE_INFINITY;
 
   constructor(private readonly deps: Dependencies) {}
 
   /** Call for each command that this member submits. */
   onCommand(command: Command): void {
-    this.servesLeases ||= usesLease(command);
+    const leases = leasesIn(command);
+    if (leases > 0 && this.leases === 0) this.firstLeaseAt = this.deps.now();
+    this.leases += leases;
   }
 
   /** @param sinceMs connections that have arrived at this member since then may be waiting */
   report(sinceMs: number): void {
     const { overload, backlogs, now } = this.deps;
-    if (this.servesLeases || this.isOlderLevel || now() - sinceMs >= maxWaitMs) overload.report();
+    const hasLeaseClients = this.firstLeaseAt <= sinceMs || this.leases >= stormLeases;
+    if (hasLeaseClients || this.isOlderLevel || now() - sinceMs >= maxWaitMs) overload.report();
     else backlogs.report(sinceMs);
   }
 
@@ -47,16 +53,17 @@ export class SlowAccepts {
   }
 }
 
-function usesLease(command: Command): boolean {
+function leasesIn(command: Command): number {
   switch (command.kind) {
-    case 'leaseGrant':
     case 'leaseKeepAlive':
+      return command.ids.length;
+    case 'leaseGrant':
     case 'register':
     case 'znodeSession':
-      return true;
+      return 1;
     case 'txn':
-      return command.registry !== undefined && command.registry.grants.length + command.registry.renewals.length > 0;
+      return command.registry ? command.registry.grants.length + command.registry.renewals.length : 0;
     default:
-      return false;
+      return 0;
   }
 }

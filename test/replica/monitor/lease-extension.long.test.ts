@@ -146,13 +146,24 @@ test('redials of a restarted member raise no alarm, and a lease that is due afte
   expect(exists()).toBe(false);
 });
 
-test('a renewal that waits behind redials keeps its lease, and makes a further wait an overload', async () => {
+test('a renewal that waits behind redials keeps its lease, and makes a later wait an overload', async () => {
   const grantedAt = await restartAfterGrant();
   await lag(3 * ttlMs, () => grantedAt);
   expect([exists(), alarmed()]).toEqual([true, []]);
   await renewThrough(busy);
-  await lag(500, () => cluster.now - 500);
+  await lag(1_000, () => cluster.now - 500);
   expect([exists(), alarmed().length]).toEqual([true, 3]);
+});
+
+test('a lease that is granted in the middle of the redials waits for them too', async () => {
+  await start();
+  const sinceMs = cluster.now;
+  await cluster.tick(1);
+  await grantThrough(busy);
+  await lag(2 * ttlMs, () => sinceMs);
+  expect([exists(), alarmed()]).toEqual([true, []]);
+  await idleUntil(cluster.now, 3_000);
+  expect(exists()).toBe(false);
 });
 
 test('a dead lease expires once the connections from before its deadline are served, although more arrive', async () => {

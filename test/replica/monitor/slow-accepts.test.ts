@@ -41,8 +41,19 @@ test.each([
 ])('whether a wait is an overload after %s', (_name, command, isOverload) => {
   const { overload, accepts, turn } = setUp();
   accepts.onCommand(command);
-  accepts.report(0);
+  turn(500);
+  accepts.report(500);
   expect([overload.report.mock.calls.length, turn(100)]).toEqual(isOverload ? [1, undefined] : [0, 600]);
+});
+
+test('renewals among the first connections are an overload only if there are many', () => {
+  const { overload, accepts } = setUp();
+  accepts.onCommand(keepAlive(...Array.from({ length: 31 }, (_, i) => `a${i}`)));
+  accepts.report(0);
+  expect(overload.report).not.toHaveBeenCalled();
+  accepts.onCommand(keepAlive('b'));
+  accepts.report(0);
+  expect(overload.report).toHaveBeenCalledOnce();
 });
 
 test('a backlog outlasts long turns, in which the last handshakes make no progress', () => {
