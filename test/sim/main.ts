@@ -1,12 +1,14 @@
 /**
  * Usage:
- *    npm run sim -- [--seed N] [--seeds N] [--from N] [--users | --no-users] [--keep-going] [--verbose]
+ *    npm run sim -- [--seed N] [--seeds N] [--from N] [--users | --no-users] [--with WORKLOAD,…] [--keep-going] [--verbose]
  *    npm run sim -- --fleet                     (see releases/main.ts)
  *    npm run sim -- --recovery                  (see recovery/main.ts)
  *    npm run sim -- --mutants [--only name,…]   (see mutants/main.ts)
  */
 import { parseArgs } from 'node:util';
 import { Simulation } from './simulation.js';
+import { parseWorkloads, workloads } from './workloads.js';
+import { World } from './world.js';
 
 if (process.argv.includes('--mutants')) {
   await import('./mutants/main.js');
@@ -28,12 +30,15 @@ const { values } = parseArgs({
     'keep-going': { type: 'boolean', default: false },
     users: { type: 'boolean', default: false },
     'no-users': { type: 'boolean', default: false },
+    with: { type: 'string' },
     verbose: { type: 'boolean', default: false },
   },
 });
 const from = Number(values.seed ?? values.from ?? Math.floor(Math.random() * 1e9));
 const count = values.seed === undefined ? Number(values.seeds ?? 100) : 1;
+const wanted = parseWorkloads(values.with);
 let running = from;
+let skipped = 0;
 
 process.on('unhandledRejection', (reason) => {
   const text = reason instanceof Error ? (reason.stack ?? reason.message) : String(reason);
@@ -59,6 +64,10 @@ const judged = { allowed: 0, refused: 0, repeats: 0, shown: 0, denied: 0, endedS
 function* worlds(): Generator<boolean> {
   for (; running < from + count; running++) {
     if (running > from && (running - from) % 500 === 0) process.stdout.write(`… seed ${running}\n`);
+    if (!wanted.every((name) => workloads[name](new World(running)))) {
+      skipped++;
+      continue;
+    }
     if (!values.users) yield false;
     if (values.users || (!values['no-users'] && running % 4 === 0)) yield true;
   }
@@ -88,12 +97,13 @@ for (const users of worlds()) {
   if (values.seed !== undefined) process.stdout.write(`trace ${report.traceHash}, state ${report.stateHash}\n`);
   await new Promise((resolve) => setImmediate(resolve));
 }
+const simulated = count - skipped;
 const seconds = (performance.now() - started) / 1_000;
 const { user, system } = process.cpuUsage();
 process.stdout.write(
-  `${count} seeds in ${seconds.toFixed(1)} s (${((user + system) / 1e6).toFixed(1)} s of CPU time): ${((count / seconds) * 60).toFixed(0)} seeds per minute, ` +
+  `${simulated} seeds in ${seconds.toFixed(1)} s (${((user + system) / 1e6).toFixed(1)} s of CPU time): ${((simulated / seconds) * 60).toFixed(0)} seeds per minute, ` +
     `${(simulatedMs / 3_600_000 / (seconds / 3_600)).toFixed(0)} times real time, ` +
-    `${(events / count).toFixed(0)} events, ${(calls / count).toFixed(0)} requests and ${(acknowledged / count).toFixed(0)} acknowledged writes per seed; ` +
+    `${(events / simulated).toFixed(0)} events, ${(calls / simulated).toFixed(0)} requests and ${(acknowledged / simulated).toFixed(0)} acknowledged writes per seed; ` +
     `self-preservation started ${trips} times, ${drains} drains finished (${completeDrains} fully acknowledged), ${told} messages to consumers\n`,
 );
 if (withUsers > 0)

@@ -13,6 +13,7 @@ export const canaryAnalysisBugs: readonly Mutant[] = [
       },
     ],
     seeds: 600,
+    with: ['releases'],
     expect: ['judgements'],
   },
   {
@@ -51,6 +52,7 @@ export const canaryAnalysisBugs: readonly Mutant[] = [
       },
     ],
     seeds: 300,
+    with: ['releases'],
     expect: ['judgements'],
   },
   {
@@ -59,6 +61,7 @@ export const canaryAnalysisBugs: readonly Mutant[] = [
     why: 'docs/guides/canary-releases.md: the analysis is inconclusive if a fifth of the other consumers fail.',
     edits: [{ file: 'src/core/model/releases/legacy-analysis.ts', find: '5 * failing >= consumers', replace: 'false' }],
     seeds: 300,
+    with: ['releases'],
     expect: ['judgements'],
   },
   {

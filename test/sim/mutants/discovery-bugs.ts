@@ -29,6 +29,7 @@ export const discoveryBugs: readonly Mutant[] = [
       },
     ],
     seeds: 100,
+    with: ['discovery'],
     expect: ['guards'],
   },
   {
@@ -324,6 +325,7 @@ export const discoveryBugs: readonly Mutant[] = [
       },
     ],
     seeds: 60,
+    with: ['discovery'],
     expect: ['drains'],
   },
   {

@@ -14,6 +14,7 @@ export const levelBugs: readonly Mutant[] = [
       },
     ],
     seeds: 200,
+    with: ['membership', 'versions'],
     expect: ['levels'],
   },
   {

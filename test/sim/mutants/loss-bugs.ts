@@ -54,6 +54,7 @@ export const lossBugs: readonly Mutant[] = [
       },
     ],
     seeds: 600,
+    with: ['losses'],
   },
   {
     name: 'whole-without-majority',
@@ -80,6 +81,7 @@ export const lossBugs: readonly Mutant[] = [
       },
     ],
     seeds: 600,
+    with: ['losses'],
   },
   {
     name: 'second-history-after-accepted-loss',

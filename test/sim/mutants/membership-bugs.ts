@@ -211,6 +211,7 @@ export const membershipBugs: readonly Mutant[] = [
       },
     ],
     seeds: 100,
+    with: ['membership'],
     expect: ['membership', 'invariants'],
   },
   {
@@ -225,6 +226,7 @@ export const membershipBugs: readonly Mutant[] = [
       },
     ],
     seeds: 200,
+    with: ['membership'],
   },
   {
     name: 'removed-forgotten',

@@ -1,4 +1,5 @@
 /** A mutant is a small edit that introduces a classic bug, with the checks that must detect it. */
+import type { Workload } from '../workloads.js';
 
 /** `find` occurs exactly once in the file. */
 export interface Edit {
@@ -18,6 +19,8 @@ export interface Mutant {
   readonly edits: readonly Edit[];
   /** The mutant survives unless it is detected within this many seeds. */
   readonly seeds: number;
+  /** Skip the seeds that lack one of these workloads. They still count toward `seeds`. */
+  readonly with?: readonly Workload[];
   /** Run the simulator with authentication instead of without. */
   readonly users?: true;
   /** Run the fleet simulator instead of the cluster's. */

@@ -339,6 +339,7 @@ const bugs: readonly Mutant[] = [
     why: 'Older members cannot decode the command.',
     edits: [{ file: 'src/core/machine/commands/change-auth.ts', find: 'levelFor(change),', replace: 'since.first,' }],
     seeds: 60,
+    with: ['versions'],
     expect: ['levels'],
   },
 ];

@@ -55,6 +55,7 @@ export const quotaBugs: readonly Mutant[] = [
       },
     ],
     seeds: 100,
+    with: ['tenants'],
     expect: ['usage'],
   },
 ];

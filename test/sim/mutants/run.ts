@@ -24,9 +24,9 @@ const thrown = /\b(?:Type|Reference|Syntax|Range)Error\b|ERR_MODULE_NOT_FOUND/;
 /** The simulator's flags. */
 export type Mode = readonly string[];
 
-export function modeOf({ fleet, stored, users }: Mutant): Mode {
+export function modeOf({ fleet, stored, users, with: workloads }: Mutant): Mode {
   if (fleet) return stored === undefined ? ['--fleet'] : ['--fleet', `--stored=${stored}`];
-  return [users ? '--users' : '--no-users'];
+  return [users ? '--users' : '--no-users', ...(workloads ? [`--with=${workloads.join()}`] : [])];
 }
 
 /** @param simulator the path returned by `Copy.bundleSimulator` */
