@@ -245,6 +245,8 @@ export const since = {
   stormRecovery: 21,
   /** A member's check result names the checks that it ran, and is ignored if they have been replaced. */
   replacedChecks: 22,
+  /** A service that recovers through znodes shortens its holds in the same entry, also on a member that then restarts. */
+  sweptRecovery: 22,
   /** An administrator can replace the session signing key, which ends all sessions and their streams. */
   sessionKeyRotation: 22,
   /** After an outage, an agent's lease tells whether its host has renewed, as an instance's own lease does. */

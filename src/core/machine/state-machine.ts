@@ -400,6 +400,8 @@ export class StateMachine {
     // Again, for the services that have changed since the first call. Their copies leave with the next entry. That
     // entry cannot decide it: the set of changed services is not stored, so a member that restarted would diverge.
     releaseCopies(parts);
+    // For the same reason, expiry's last step is repeated.
+    if (parts.level >= since.sweptRecovery) parts.services.endBatch(parts.clock);
     // Nothing below writes a key. The limit sees all the new revisions, and the scrub starts on what it compacts.
     if (parts.level >= since.quotaCeilings) limitHistory(parts, this.journal.changes);
     this.compaction.scrub(batch.index, this.nextFloor);

@@ -208,3 +208,23 @@ test('the stored form of a registration is part of the feature level, and must n
     }
   `);
 });
+
+test('a member that restarts after a sweep has ended self-preservation ends the hold like the others', () => {
+  const driver = new Driver();
+  const { machine } = driver;
+  driver.level = KNOWN_LEVEL;
+  const names = ['a', 'b', 'c', 'd'];
+  for (const id of names) driver.run(make.register(id, { address: '127.0.0.1', port: 1 }, '', 3_000));
+  for (const id of names) driver.run(make.put(`/s/web/new-${id}`, curatorNode({ id: `new-${id}` })));
+  driver.advance(3_001);
+  const listed = () => machine.range(make.range('/quorate/registry/', '/quorate/registry0')).items;
+  expect(listed().map((each) => JSON.parse(make.text(each.value)).health)).toEqual(names.map(() => 'SUSPECT'));
+  driver.run(setBasePaths(basePath('/s')));
+  expect(listed()).toHaveLength(8);
+
+  const restarted = driver.rebuilt();
+  const batch = { ...batchFor(machine, []), clock: clusterTime(4_000), wallMs: WALL + 4_000 };
+  expect(restarted.apply(batch, () => false)).toEqual(driver.apply(batch));
+  driver.advance(60_000);
+  expect(listed()).toHaveLength(4);
+});
