@@ -253,6 +253,8 @@ export const since = {
   unrenewedHosts: 22,
   /** Connections that wait at a member without lease clients delay expiry until they are served, and are no overload. */
   backlogWaits: 22,
+  /** The names of recently revoked tokens are kept, so that their denials can name them. */
+  revokedTokens: 22,
 } as const;
 
 /** The highest feature level that this version supports. */

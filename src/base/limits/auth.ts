@@ -22,6 +22,9 @@ export const authLimits = {
   /** Maximum expired tokens that are kept because they were in use, and for how long after their expiry. */
   expiredTokens: 1_000,
   expiredTokenMs: 90 * 86_400_000,
+  /** Maximum revoked tokens whose names are kept for the audit log, and for how long. */
+  revokedTokens: 1_000,
+  revokedTokenMs: 90 * 86_400_000,
   /** Maximum denied tokens, and maximum client certificates without a connection, that a member remembers. */
   rememberedCredentials: 1_000,
   /** Maximum denied tokens, and maximum expiring client certificates, that a member reports. */

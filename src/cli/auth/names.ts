@@ -1,5 +1,7 @@
 /** Parses and formats user names, role names and grants. */
 
+import { isJwt } from '../../base/auth/jwt.js';
+import { isTokenSecret } from '../../base/auth/token-secret.js';
 import { InvalidArgumentError } from 'commander';
 import { visibleName } from '../../base/text/visible-name.js';
 import type { RoleInfo, TokenInfo, WorkloadRule } from '../../client/index.js';
@@ -17,6 +19,15 @@ export function checkLoginName(user: string): void {
   if (user.includes(':'))
     throw new CommandError(
       'the name of a user with a password must not contain ":"; enter the password at the prompt, or use --new-password-file',
+      CommandExit.USAGE,
+    );
+}
+
+/** Rejects a secret given in place of the name, because the cluster would repeat it in its error and in the audit log. */
+export function checkTokenName(name: string): void {
+  if (isTokenSecret(name) || isJwt(name))
+    throw new CommandError(
+      'specify the token\'s name, not its secret: "quorate whoami --token-file FILE" shows the name',
       CommandExit.USAGE,
     );
 }

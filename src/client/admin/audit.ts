@@ -21,6 +21,8 @@ export interface AuditEntry {
   readonly via: string;
   /** The name of the token that was used, if any. */
   readonly token: string | undefined;
+  /** Set if that token had been revoked. Otherwise a token with `via` `invalid` had expired. */
+  readonly revoked?: true;
   /** The `sub` claim of the JWT that was used, or that the token was derived from. */
   readonly sub?: string;
   /** The pod or CI run that the JWT names, such as `pod api-5d9c`. */
@@ -55,6 +57,8 @@ export interface AuditQuery extends AuditOptions {
   readonly who?: string | undefined;
   /** Filters by resource name, or by a prefix followed by `*`. */
   readonly what?: string | undefined;
+  /** Filters by the name of the token or workload rule that the caller presented. */
+  readonly tokenName?: string | undefined;
   /** Returns only requests that were denied or failed. */
   readonly refused?: boolean | undefined;
   /** Includes successful logins. */
@@ -69,6 +73,8 @@ export interface AuditList {
   readonly recording: boolean;
   /** The entries, oldest first. */
   readonly entries: readonly AuditEntry[];
+  /** Set if members have been removed in this period. No remaining member has their entries. */
+  readonly removedMembers?: readonly string[];
 }
 
 /** A problem found in an audit file. */
@@ -109,17 +115,20 @@ export class AuditClient {
    * @param endpoint One of the client's endpoints.
    */
   async list(endpoint: string, query: AuditQuery = {}): Promise<AuditList> {
-    const { who, what, refused, logins, limit = 100 } = query;
+    const { who, what, tokenName, refused, logins, limit = 100 } = query;
     if (!Number.isSafeInteger(limit) || limit < 1) throw invalidArgument('limit', 'a positive integer', limit);
     const only = this.connection.endpointAt(endpoint);
-    const filter = { who, what, refused, logins, sinceMs: sinceMsOf(query) };
+    const filter = { who, what, tokenName, refused, logins, sinceMs: sinceMsOf(query) };
     const entries: AuditEntry[] = [];
+    let removed: Pick<AuditList, 'removedMembers'> = {};
     for (let pageToken = ''; ; ) {
       const request = { ...filter, pageToken, limit: Math.min(limit - entries.length, limits.auditPageEntries) };
       const page = await this.connection.unary(procedures.list, request, query, only);
-      entries.push(...page.entries.map(entryOf));
+      // Older members ignore the filter by token.
+      entries.push(...page.entries.filter(({ token }) => !tokenName || token === tokenName).map(entryOf));
+      if (page.removedMembers.length > 0) removed = { removedMembers: page.removedMembers };
       pageToken = page.nextPageToken;
-      if (pageToken === '' || entries.length >= limit) return { recording: page.recording, entries: entries.reverse() };
+      if (pageToken === '' || entries.length >= limit) return { recording: page.recording, entries: entries.reverse(), ...removed };
     }
   }
 
@@ -158,6 +167,7 @@ function entryOf(entry: WireEntry): AuditEntry {
     user: entry.user || undefined,
     via: entry.via,
     token: entry.token || undefined,
+    ...(entry.revoked && { revoked: true }),
     ...(entry.sub && { sub: entry.sub }),
     ...(entry.workload && { workload: entry.workload }),
     from: entry.from || undefined,

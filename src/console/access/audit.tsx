@@ -36,19 +36,21 @@ const kinds = [
 export function Audit() {
   const who = useDebounced(useParameter('who').trim(), pauseMs);
   const prefix = useDebounced(useParameter('what').replace(/\*$/, ''), pauseMs);
+  const token = useDebounced(useParameter('token'), pauseMs);
   const kind = useParameter('show');
   const filter = {
     who: who || undefined,
     what: prefix ? `${prefix}*` : undefined,
+    tokenName: token || undefined,
     refused: kind === 'refused',
     logins: kind === 'logins',
   };
   // A search may scan every audit file on every member, so only the unfiltered first page refreshes automatically.
-  const searches = who !== '' || prefix !== '' || filter.refused;
+  const searches = who !== '' || token !== '' || prefix !== '' || filter.refused;
   const isDue = useSlowPoll();
   const pages = usePages(
     (pageToken) => api('GET /audit', { ...filter, limit: 50, pageToken }),
-    [who, prefix, kind],
+    [who, token, prefix, kind],
     (event, read) => !searches && read.length === 1 && isDue(event),
   );
   const { data, more } = pages;
@@ -62,6 +64,7 @@ export function Audit() {
     [data],
   );
   const unreachable = [...new Set(data?.flatMap((page) => page.silent))];
+  const removed = data?.[0]?.removedMembers;
   const empty = searches ? (
     <NoMatch what="entry" onClear={() => navigate('/access')} />
   ) : (
@@ -75,6 +78,7 @@ export function Audit() {
     >
       <div class="filters">
         <TextFilter name="who" label="User" />
+        <TextFilter name="token" label="Token name" />
         <TextFilter name="what" label="Name prefix" />
         <Chips name="show" label="Entries" choices={kinds} />
       </div>
@@ -82,6 +86,7 @@ export function Audit() {
       {unreachable.length > 0 && (
         <Notice tone="warn">No response from {list(unreachable)}: some entries are missing.</Notice>
       )}
+      {removed && <Notice>The entries of removed members are not shown: {list(removed)}.</Notice>}
       {data?.[0]?.recording === false && (
         <Notice>
           Auditing is disabled. It is on while authentication is enabled, unless you set <code>audit.mode</code> in
@@ -108,8 +113,8 @@ export function Audit() {
 }
 
 function what(entry: AuditEntry) {
-  const { outcome, protocol, call, member, token, sub, workload } = entry;
-  const origin = [token && `with token ${token}`, sub, workload].filter(Boolean).map((each) => `, ${each}`);
+  const { outcome, protocol, call, member, token, revoked, sub, workload } = entry;
+  const origin = [token && `with ${revoked ? 'revoked ' : ''}token ${token}`, sub, workload].filter(Boolean).map((each) => `, ${each}`);
   const words = describeAuditEntry(entry);
   const isRejected = outcome !== 'ok' && outcome !== 'unknown';
   return (

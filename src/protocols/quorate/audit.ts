@@ -1,5 +1,6 @@
 /** `quorate.v1.AuditService`. */
 
+import { removedMembers } from '../../server/audit/removed-members.js';
 import { since } from '../../base/levels.js';
 import { need } from '../../core/model/grant.js';
 import type { Audit } from '../../server/audit/audit.js';
@@ -13,7 +14,7 @@ export function serveAudit(table: Handlers, audit: Audit): void {
   table.unary(auditService.list, (request, call) => {
     ifMayReadAudit(call, () => {
       call.after(audit.list(request), (page) =>
-        call.reply({ header: headerOf(call.replica, call.revision), recording: audit.isOn, ...page }),
+        call.reply({ header: headerOf(call.replica, call.revision), recording: audit.isOn, ...page, removedMembers: removedMembers(call.machine, request) }),
       );
     });
   });

@@ -36,11 +36,11 @@ export class DeniedRequests {
     const what = { action, name: name?.slice(0, maxLength), detail: detail?.slice(0, maxLength) };
     const text = entryText(actor, what, outcome);
     if (this.countRepeat(text)) return;
-    const { via, from, protocol } = actor.who;
-    // Anyone can claim a user's name, but only its holder can present an expired token.
+    const { via, from, protocol, revoked } = actor.who;
+    // Anyone can claim a user's name, but only its holder can present an expired or revoked token.
     const token = via === 'invalid' ? actor.who.token : undefined;
     const user = via === 'invalid' && token === undefined ? undefined : actor.who.user;
-    const owner = `${token === undefined ? 'user' : 'expired tokens of'} ${user}`;
+    const owner = `${token === undefined ? 'user' : 'ended tokens of'} ${user}`;
     const budget = this.budgetOf(user === undefined ? String(protocol === 'dns') : owner);
     if (budget.lines > 0) {
       budget.lines--;
@@ -53,7 +53,7 @@ export class DeniedRequests {
     if (this.countRepeat(keyOf(from))) return;
     const address = budget.addresses++ < limits.auditFloodAddresses ? from : 'others';
     if (this.countRepeat(keyOf(address))) return;
-    const many = new Actor(actor.member, { user, via, token, from: address });
+    const many = new Actor(actor.member, { user, via, token, revoked, from: address });
     this.aggregates.set(keyOf(address), { actor: many, what: { action: 'various' }, outcome, count: 1 });
   }
 

@@ -18,8 +18,9 @@ export interface Who extends Subject {
     | 'invalid'
     | 'local'
     | 'member';
-  /** The name of the token, or of the rule that the JWT matched. With `invalid`, it has expired. */
+  /** The name of the token, or of the rule that the JWT matched. With `invalid`, it has expired or is `revoked`. */
   readonly token?: string | undefined;
+  readonly revoked?: true | undefined;
   readonly from?: string | undefined;
   readonly protocol?: string;
   readonly call?: string;

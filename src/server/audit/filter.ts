@@ -21,6 +21,7 @@ export function entryOf(line: string): AuditEntry | undefined {
     user: text(fields.user),
     via: text(fields.via),
     token: text(fields.token),
+    revoked: fields.revoked === true,
     sub: text(fields.sub),
     workload: text(fields.workload),
     from: text(fields.from),
@@ -36,7 +37,8 @@ export function entryOf(line: string): AuditEntry | undefined {
 }
 
 /** @throws QuorateError INVALID_FIELD */
-export function filterOf({ who, what, refused, logins, sinceMs }: ListAuditRequest): (entry: AuditEntry) => boolean {
+export function filterOf(request: ListAuditRequest): (entry: AuditEntry) => boolean {
+  const { who, what, refused, logins, sinceMs, tokenName } = request;
   const wanted = what === '' ? undefined : parseNames(what);
   if (what !== '' && !wanted)
     throw new QuorateError(
@@ -44,10 +46,12 @@ export function filterOf({ who, what, refused, logins, sinceMs }: ListAuditReque
       'what must be a name, or a prefix followed by *; escape a literal * as %2A, % as %25 and a space as %20',
       { field: 'what' },
     );
-  return ({ atMs, user, via, action, outcome, name }) =>
+  return ({ atMs, user, via, token, action, outcome, name }) =>
     atMs >= sinceMs &&
     (logins || (action !== 'login' && action !== 'logout') || outcome !== 'ok') &&
     (who === '' || who === (user || via)) &&
+    // The query of an older member has no such field.
+    (!tokenName || tokenName === token) &&
     (!refused || (outcome !== 'ok' && outcome !== 'unknown')) &&
     (!wanted || overlaps(wanted, name));
 }

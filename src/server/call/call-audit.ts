@@ -10,7 +10,7 @@ import { NOT_ALLOWED } from '../../core/machine/commands/lease-keep-alive.js';
 import type { ZnodeWriteCommand } from '../../core/machine/commands/znode-write.js';
 import type { BulkResult, Outcome, ZnodeOutcome } from '../../core/machine/types.js';
 import type { RequiredPermission } from '../../core/model/grant.js';
-import type { Subject, Token } from '../../core/model/users.js';
+import type { Subject } from '../../core/model/users.js';
 import { ZnodeCode } from '../../core/model/znode.js';
 import { decodeCommand } from '../../replica/codec/command-codec.js';
 import type { OutcomeCallback } from '../../replica/types.js';
@@ -22,6 +22,9 @@ import { AuditedWrite, type WriteListener } from './audited-write.js';
 import type { Calls } from './calls.js';
 import { protocolOf } from './protocol-of.js';
 import type { Failure } from './status.js';
+
+/** A token that was presented after its expiry or revocation. */
+export type EndedToken = Pick<Who, 'user' | 'token' | 'revoked'>;
 
 /** Caches the Actor of each connection's most recent caller, by request path. */
 const actors = new WeakMap<
@@ -45,15 +48,11 @@ export class CallAudit implements WriteListener {
     path: string,
     isSigned = false,
     subject?: Subject,
-    private readonly expired?: Token,
+    private readonly ended?: EndedToken,
   ) {
-    if (expired) {
-      this.actor = calls.audit.actor({
-        user: expired.user,
-        via: 'invalid',
-        token: expired.name,
-        ...placeOf(origin, path),
-      });
+    if (ended) {
+      const { user, token, revoked } = ended;
+      this.actor = calls.audit.actor({ user, via: 'invalid', token, revoked, ...placeOf(origin, path) });
       return;
     }
     let known = actors.get(origin);
@@ -106,7 +105,7 @@ export class CallAudit implements WriteListener {
     const user = this.calls.replica.machine.auth.users.get(name)?.name;
     const { user: _user, token: _token, sub: _sub, workload: _workload, ...where } = this.actor.who;
     this.isDenied = outcome !== 'ok';
-    const who: Who = this.expired ? this.actor.who : { user, ...where, via: this.isDenied ? 'invalid' : via };
+    const who: Who = this.ended ? this.actor.who : { user, ...where, via: this.isDenied ? 'invalid' : via };
     this.calls.audit.note(who, { action: 'login' }, outcome);
   }
 

@@ -14,7 +14,6 @@ import type { ErrorResult } from '../../core/machine/types.js';
 import { need, type RequiredPermission } from '../../core/model/grant.js';
 import { grantText } from '../../core/model/grant-text.js';
 import { Permissions } from '../../core/model/permissions.js';
-import type { Token } from '../../core/model/users.js';
 import type { Metadata } from '../../net/grpc/call.js';
 import type { OutcomeCallback, Waiting } from '../../replica/types.js';
 import type { CommandQueue } from '../../replica/writes/command-queue.js';
@@ -27,7 +26,7 @@ import type { Workload } from '../auth/workload.js';
 import { ExpiredRuleError } from '../auth/workload.js';
 import { CallerUsage } from '../usage/caller-usage.js';
 import { replicateUnlessOverQuota } from '../usage/early-rejection.js';
-import { CallAudit, enablesAuthentication } from './call-audit.js';
+import { CallAudit, type EndedToken, enablesAuthentication } from './call-audit.js';
 import type { Calls } from './calls.js';
 import { contextOfHeader, groupFor, inContext, takesContext } from './change-context.js';
 import { leasesUsedBy, memberChecksLeaseOwners, mustRejectLease } from './foreign-leases.js';
@@ -93,8 +92,8 @@ export class Caller {
    * The caller's user and token, captured at the start because they may be deleted before the audit entry is written.
    */
   private holder: Holder | undefined;
-  /** Set if the caller presented a token, or a JWT for a rule, that has expired. */
-  private expiredToken: Token | undefined;
+  /** Set if the caller presented a token, or a JWT for a rule, that has expired or was revoked. */
+  private endedToken: EndedToken | undefined;
   private audited: CallAudit | undefined;
   /** The auth revision at which the caller was identified. */
   private identifiedAt = 0;
@@ -124,13 +123,13 @@ export class Caller {
     const { verified } = this.origin;
     this.adopt(verified?.principal === found ? verified : undefined);
     if (typeof found === 'number') {
-      if (found === UNKNOWN_CALLER) this.noteExpiredToken(secretIn(this.credential ?? ''));
+      if (found === UNKNOWN_CALLER) this.noteEndedToken(secretIn(this.credential ?? ''));
       this.start(request, this.isLoggedOut ? UNKNOWN_CALLER : found, handler, hasCaughtUp);
       return;
     }
     const settled = found.catch((thrown: unknown) => {
       this.loginFailure = this.calls.errorOf(thrown, this.path);
-      this.noteExpiredToken(secretIn(this.credential ?? ''), thrown);
+      this.noteEndedToken(secretIn(this.credential ?? ''), thrown);
       this.audit?.onLogin(
         parseBasicAuth(this.credential ?? '', this.origin.address)?.name ?? '',
         this.loginFailure.reason,
@@ -155,23 +154,27 @@ export class Caller {
     session.then(
       (valid) => (valid.token === password ? this.audit?.onTokenLogin(valid) : this.audit?.onLogin(name, 'ok')),
       (thrown: unknown) => {
-        this.noteExpiredToken(password, thrown);
+        this.noteEndedToken(password, thrown);
         this.audit?.onLogin(name, thrown instanceof QuorateError ? thrown.reason : 'BUG');
       },
     );
     return session;
   }
 
-  /** Records a rejected secret if it belongs to an expired token, so that `doctor` and the audit log can name it. */
-  private noteExpiredToken(secret: string, rejection?: unknown): void {
+  /** Records a rejected secret if its token has expired or was revoked, so that the audit log can name it. */
+  private noteEndedToken(secret: string, rejection?: unknown): void {
     const { deniedTokens, tokenExpiry } = this.calls;
     const atMs = wallNow();
-    const token = rejection instanceof ExpiredRuleError ? rejection.rule : deniedTokens.find(tokenHash(secret), atMs);
+    const hash = tokenHash(secret);
+    const expired = rejection instanceof ExpiredRuleError ? rejection.rule : deniedTokens.find(hash, atMs);
+    const revoked = this.auth.tokens.get(hash) ? undefined : this.auth.revokedTokens.find(hash, atMs);
+    const token = revoked ?? expired;
     if (!token) return;
-    this.expiredToken = token;
+    this.endedToken = { user: token.user, token: token.name, revoked: revoked && true };
     this.audited = undefined;
-    deniedTokens.note(token, { from: this.origin.address, atMs });
-    tokenExpiry.noteUse(token, atMs);
+    if (!expired) return;
+    deniedTokens.note(expired, { from: this.origin.address, atMs });
+    tokenExpiry.noteUse(expired, atMs);
   }
 
   /** Ends the caller's login session, if it has one. Resolves to false if only this member knows so far. */
@@ -492,7 +495,7 @@ export class Caller {
       path,
       isSigned,
       this.workload?.subject,
-      this.expiredToken,
+      this.endedToken,
     );
     return this.audited;
   }

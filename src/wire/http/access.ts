@@ -81,6 +81,7 @@ export const AuditEntry = z
     user: z.string(),
     via: z.string(),
     token: z.string(),
+    revoked: z.boolean().optional().describe('Whether the token had been revoked.'),
     sub: z.string().describe('The `sub` claim of the JWT that was used.'),
     workload: z.string().describe('The pod or CI run that the JWT names.'),
     from: z.string(),

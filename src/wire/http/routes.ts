@@ -792,12 +792,13 @@ export const routes = {
     {
       who: text,
       what: text.describe('A name, or a prefix followed by `*`.'),
+      tokenName: text.describe('The name of the token or workload rule that the caller presented.'),
       sinceMs: time.optional(),
       refused: flag,
       logins: flag.describe('Include successful logins.'),
       ...pageParams,
     },
-    z.object({ entries: z.array(AuditEntry), recording: z.boolean(), silent, nextPageToken }),
+    z.object({ entries: z.array(AuditEntry), recording: z.boolean(), silent, nextPageToken, removedMembers: z.array(z.string()).optional().describe('Removed members, whose entries are missing. Only on the first page.') }),
   ),
 
   'GET /openapi.json': route('Get this API as an OpenAPI 3.1 document; needs no login', {}, z.looseObject({})),

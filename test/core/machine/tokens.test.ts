@@ -49,3 +49,34 @@ it('keeps the latest expired tokens that were in use, until they are replaced or
   add('y', 1_000);
   expect(hashes()).toEqual(['c2', 'x', 'y']);
 });
+
+it.each([
+  [since.revokedTokens - 1, undefined],
+  [since.revokedTokens, 'a'],
+])('at level %i, the name of a revoked token is %s, also after a restart', (level, name) => {
+  const { driver, change, add } = atLevel(level);
+  for (const each of ['a', 'b']) add(each, 1_000);
+  change({ action: 'revokeToken', user: 'api', name: 'a' });
+  const { revokedTokens } = driver.rebuilt().auth;
+  expect(['a', 'b'].map((hash) => revokedTokens.find(hash, WALL)?.name)).toEqual([name, undefined]);
+});
+
+it('keeps the names of revoked tokens for a while, at the expense of the user with the most', () => {
+  overrideLimit('revokedTokens', 3);
+  const { driver, change, add } = atLevel(since.revokedTokens);
+  const all = ['leaked', 'a', 'b', 'c', 'd', 'e'];
+  const known = (nowMs = WALL) => all.filter((hash) => driver.machine.auth.revokedTokens.find(hash, nowMs));
+  const revoke = (name: string) => {
+    add(name, 1_000);
+    change({ action: 'revokeToken', user: 'api', name });
+  };
+  change({ action: 'addUser', user: 'eve' });
+  change({ action: 'addToken', user: 'eve', name: 'x', sha256: 'leaked', grants: [], expiresAtMs: 2 * WALL });
+  change({ action: 'deleteUser', user: 'eve' });
+  for (const name of ['a', 'b', 'c', 'd']) revoke(name);
+  expect(known()).toEqual(['leaked', 'c', 'd']);
+  driver.advance(driver.clock + limits.revokedTokenMs);
+  expect(known(WALL + driver.clock)).toEqual([]);
+  revoke('e');
+  expect(known()).toEqual(['e']);
+});

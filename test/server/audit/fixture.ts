@@ -11,6 +11,7 @@ import { Users } from '../../support/users.js';
 export const everything: ListAuditRequest = {
   who: '',
   what: '',
+  tokenName: '',
   sinceMs: 0,
   refused: false,
   logins: true,

@@ -1,7 +1,9 @@
+import { visibleName } from '../../../base/text/visible-name.js';
+import { authName, checkTokenName } from '../../auth/names.js';
 import type { Command } from 'commander';
 import type { AuditEntry, AuditQuery } from '../../../client/index.js';
 import { callCommand, callSettings, printResult } from '../../../terminal/call.js';
-import { type Cell, counted, table, time } from '../../../terminal/output/table.js';
+import { type Cell, counted, escapeControls, table, time } from '../../../terminal/output/table.js';
 import { pointInTime, positive } from '../../../terminal/parse.js';
 import type { Terminal } from '../../../terminal/terminal.js';
 import { RenamedOption } from '../../renamed-option.js';
@@ -12,6 +14,7 @@ import { verifyCommand } from './verify.js';
 export function auditCommands(terminal: Terminal): Command {
   return callCommand('audit', 'search the audit log of all members for changes and denied requests')
     .option('--who <user>', 'filter by user, or "anonymous"')
+    .option('--token-name <name>', 'filter by the token or workload rule that the caller presented', authName)
     .option('--what <name>', 'filter by document, service, key, user, role or member; a trailing * matches a prefix')
     .option(
       '--since <time>',
@@ -30,23 +33,34 @@ the exit code is 5.
 
 Examples:
   quorate audit --who ann --what 'prod/web/*' --since 2d
+  quorate audit --who ci --token-name deploy
   quorate audit --denied --limit 20`,
     )
-    .action(async ({ who, what, since, refused, logins, limit }: AuditQuery & { limit: number }, command: Command) => {
+    .action(async (options: AuditQuery & { limit: number }, command: Command) => {
+      const { who, what, tokenName, since, refused, logins, limit } = options;
+      checkTokenName(tokenName ?? '');
       const settings = callSettings(command, terminal);
-      const query = { who, what, since, refused, logins, limit: limit + 1 };
+      const query = { who, what, tokenName, since, refused, logins, limit: limit + 1 };
       const { responses, unreachable } = await queryAllMembers(settings, terminal, (client, at) =>
         client.audit.list(at, query),
       );
       const all = responses.flatMap(({ entries }) => entries).sort((a, b) => a.time.getTime() - b.time.getTime());
       const entries = all.slice(-limit);
       const more = all.length > limit;
+      const removedMembers = [...new Set(responses.flatMap((each) => each.removedMembers ?? []))];
+      const removed = removedMembers.length > 0 && { removedMembers };
       if (responses.length > 0)
-        printResult(terminal, settings.format, { entries, more, silent: unreachable }, () =>
+        printResult(terminal, settings.format, { entries, more, silent: unreachable, ...removed }, () =>
           entries.length === 0 ? 'no entries' : table(header, entries.map(rowOf), ['REVISION', 'MEMBER', 'PROTOCOL']),
         );
       if (more && !settings.format)
         terminal.writeError(`showing the newest ${counted(limit, 'entry', 'entries')}; use --limit to see more`);
+      if (removed && !settings.format)
+        terminal.writeError(
+          escapeControls(
+            `note: the entries of removed members are not shown (${removedMembers.join(', ')}); look in the audit files from their hosts`,
+          ),
+        );
       failIfUnreachable(unreachable);
     });
 }
@@ -55,10 +69,11 @@ const header = ['TIME (UTC)', 'MEMBER', 'WHO', 'FROM', 'PROTOCOL', 'OUTCOME', 'R
 
 function rowOf(entry: AuditEntry): Cell[] {
   const { member, user, via, token, from, protocol, call, action, name, detail, outcome, revision, count } = entry;
-  const noun = via === 'invalid' ? 'expired token' : via === 'jwt' ? 'rule' : 'token';
-  const credential = token === undefined ? via : `${noun} ${token}`;
+  const ended = entry.revoked ? 'revoked token' : 'expired token';
+  const noun = via === 'invalid' ? ended : via === 'jwt' ? 'rule' : 'token';
+  const credential = token === undefined ? via : `${noun} ${visibleName(token)}`;
   const how = [credential, entry.sub, entry.workload].filter(Boolean).join(', ');
-  const who = user === undefined ? `(${via})` : `${user} (${how})`;
+  const who = user === undefined ? `(${via})` : `${visibleName(user)} (${how})`;
   const note = detail ?? (name === undefined && call);
   const what = [currentName(action), name, note && `(${note})`].filter(Boolean).join(' ');
   return [

@@ -1,8 +1,6 @@
 import { lstatSync } from 'node:fs';
 import { type Command, InvalidArgumentError, Option } from 'commander';
-import { isJwt } from '../../../base/auth/jwt.js';
 import { NEVER_MS } from '../../../base/auth/never.js';
-import { isTokenSecret } from '../../../base/auth/token-secret.js';
 import { replaceFile } from '../../../base/system/replace-file.js';
 import { shellWord } from '../../../base/text/shell-word.js';
 import { visibleName } from '../../../base/text/visible-name.js';
@@ -15,7 +13,7 @@ import { escapeControls, table, time } from '../../../terminal/output/table.js';
 import { duration, filePath, pair } from '../../../terminal/parse.js';
 import { type Session, withClient } from '../../../terminal/session.js';
 import type { Terminal } from '../../../terminal/terminal.js';
-import { authName, lines, permissionsText, repeated, ruleText } from '../../auth/names.js';
+import { authName, checkTokenName, lines, permissionsText, repeated, ruleText } from '../../auth/names.js';
 
 interface CreateOptions {
   readonly for?: string;
@@ -164,13 +162,7 @@ Example:
     )
     .action((name: string, options: { for?: string }, command: Command) =>
       withClient(command, terminal, async ({ client, printResult }) => {
-        // Reject a secret given in place of the name, because the cluster would repeat it in its error and in the audit
-        // log.
-        if (isTokenSecret(name) || isJwt(name))
-          throw new CommandError(
-            'specify the token\'s name, not its secret: "quorate whoami --token-file FILE" shows the name',
-            CommandExit.USAGE,
-          );
+        checkTokenName(name);
         const user = await ownerOf(client, options.for);
         // Listed now, because the caller may be about to revoke the token that it is using.
         const namesakes = options.for === undefined ? await namesakeNotes(client, user, name) : [];

@@ -1,5 +1,6 @@
 /** Users, roles, tokens and issuers, and the permissions of each principal. Stored outside the key space. */
 
+import { RevokedTokens } from './revoked-tokens.js';
 import { ANONYMOUS, MEMBER, type MemberId, type Principal, UNKNOWN_CALLER } from '../../../base/ids.js';
 import { AUDIT_HEAD_RECORDS, type AuditHead } from '../../model/audit-head.js';
 import type { Grant } from '../../model/grant.js';
@@ -50,6 +51,7 @@ export class AuthTable {
    */
   readonly auditHeads: RecordMap<{ readonly member: MemberId; readonly head: AuditHead }>;
   readonly endedSessions: EndedSessions;
+  readonly revokedTokens: RevokedTokens;
   private readonly states: RecordMap<AuthState>;
   private readonly keys: RecordMap<string>;
   private state = initial;
@@ -82,6 +84,7 @@ export class AuthTable {
     });
     this.auditHeads = new RecordMap(journal, AUDIT_HEAD_RECORDS);
     this.endedSessions = new EndedSessions(journal, (principal) => this.principals.has(principal));
+    this.revokedTokens = new RevokedTokens(journal);
     this.keys = new RecordMap(journal, SIGNING_KEY_RECORD);
     this.states = new RecordMap<AuthState>(journal, 'state/', (_before, after = initial) => {
       this.state = after;
@@ -217,6 +220,7 @@ export class AuthTable {
       this.keys,
       this.auditHeads,
       this.endedSessions,
+      this.revokedTokens,
     ])
       map.load(name, json);
   }

@@ -1,5 +1,6 @@
 /** The command that changes users, roles, tokens and issuers. */
 
+import type { Token } from '../../model/users.js';
 import { unreachable } from '../../../base/assert.js';
 import { since } from '../../../base/levels.js';
 import { need, type VerbOf } from '../../model/grant.js';
@@ -117,8 +118,11 @@ export const changeAuth: CommandType<'changeAuth', ChangeAuthCommand> = {
     if (parts.level < since.users) return levelTooLow('users need all members to know them');
     const checksLockout = change.preventsLockout && parts.level >= since.lockoutCheck;
     const keepsRevision = change.action === 'deriveToken' && isExtension(parts.auth, change);
+    const revocable = parts.level >= since.revokedTokens ? tokensAtStake(parts.auth, change) : [];
     const error = (checksLockout ? checkLockout(parts.auth, change) : undefined) ?? applyChange(parts, change);
     if (error) return error;
+    const revoked = revocable.filter(({ sha256 }) => !parts.auth.tokens.get(sha256));
+    parts.auth.revokedTokens.add(revoked, parts.wallMs);
     if (!keepsRevision)
       parts.auth.commit(change.action === 'enable' || (parts.auth.enabled && change.action !== 'disable'));
     return { kind: 'ok' };
@@ -155,6 +159,13 @@ function levelFor(change: AuthChange): number {
     grants.some((grant) => grant.kind === 'config' && grant.verb === verb),
   );
   return Math.max(since.users, ...used.map(([, level]) => level));
+}
+
+/** Returns the tokens that the change might revoke. Other changes delete only expired or outdated ones. */
+function tokensAtStake({ tokens }: AuthTable, change: AuthChange): Token[] {
+  if (change.action === 'deleteIssuer') return tokens.all(({ derived }) => derived !== undefined);
+  const revokes = change.action === 'revokeToken' || change.action === 'deleteUser';
+  return revokes ? tokens.all(({ user }) => user === change.user) : [];
 }
 
 function surchargeOfChange(auth: AuthTable, change: AuthChange): number {

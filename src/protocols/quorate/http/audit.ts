@@ -1,5 +1,6 @@
 /** Merges the audit logs of all members. */
 
+import { removedMembers } from '../../../server/audit/removed-members.js';
 import { RecentMap } from '../../../base/collections/recent-map.js';
 import type { Key } from '../../../base/ids.js';
 import { limits } from '../../../base/limits.js';
@@ -18,6 +19,7 @@ import { json, type RouteHandlers } from './router.js';
 const unfiltered: ListAuditRequest = {
   who: '',
   what: '',
+  tokenName: '',
   sinceMs: 0,
   refused: false,
   logins: false,
@@ -32,14 +34,20 @@ export function auditRoutes({ replica }: Calls) {
       const request = { ...unfiltered, ...input };
       // Validate the audit filter before querying the other members. If they rejected it, they would all be reported as
       // unresponsive.
-      filterOf(request);
+      const matches = filterOf(request);
       const tokens = new URLSearchParams(cursorOf(input.pageToken));
       const queryFor = (member: string): PeerQueries['audit'] | undefined => {
         const pageToken = input.pageToken ? tokens.get(member) : '';
         return pageToken === null ? undefined : { request: { ...request, pageToken } };
       };
       ifMayReadAudit(call, () =>
-        call.settle(querier.queryEach(queryFor).then((responses) => merged(responses, request.limit))),
+        call.after(querier.queryEach(queryFor), (responses) => {
+          const page = merged(responses, request.limit);
+          const removed = removedMembers(call.machine, request);
+          // Older members ignore the filter by token.
+          const entries = page.entries.filter(matches);
+          call.reply({ ...page, entries, removedMembers: removed.length > 0 ? removed : undefined });
+        }),
       );
     }),
   } satisfies Partial<RouteHandlers>;
