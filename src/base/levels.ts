@@ -255,6 +255,8 @@ export const since = {
   backlogWaits: 22,
   /** The names of recently revoked tokens are kept, so that their denials can name them. */
   revokedTokens: 22,
+  /** A redaction erases the error texts that may quote the version, and the stored results of requests have none. */
+  redactedQuotes: 22,
 } as const;
 
 /** The highest feature level that this version supports. */

@@ -5,6 +5,7 @@ export type { ChangeKind } from '../base/change-kinds.js';
 export type { ClusterCondition, Severity } from '../base/conditions/condition.js';
 export type { LayerMode } from '../base/documents/layer-modes.js';
 export type { MergeRules } from '../base/documents/merge-rules.js';
+export type { ValueCopy } from '../base/documents/value-copy.js';
 export { Code, QuorateError, type Reason } from '../base/errors.js';
 export type { Log } from '../base/log.js';
 export type { QuotaLimits, QuotaResource, QuotaScope } from '../base/quotas/quotas.js';
@@ -54,7 +55,14 @@ export type {
   AuditVerification,
 } from './admin/audit.js';
 export type { ChangePage, ChangeQuery, ChangesClient, Degradations } from './admin/changes.js';
-export type { ClusterClient, ClusterMember, MemberStatus, NewMember, StatusOptions } from './admin/cluster.js';
+export type {
+  ClusterClient,
+  ClusterMember,
+  CompactOptions,
+  MemberStatus,
+  NewMember,
+  StatusOptions,
+} from './admin/cluster.js';
 export type { Quota, QuotaChange, QuotaOwner, QuotasClient, UsageQuery, UsageReport } from './admin/quotas.js';
 export type { Webhook, WebhookChange, WebhookOptions, WebhooksClient, WebhookTest } from './admin/webhooks.js';
 export type {
@@ -106,6 +114,7 @@ export type {
   ListPageOptions,
   NamespaceSummary,
   Published,
+  Redacted,
   ReleaseOptions,
   RolledBack,
 } from './config/config.js';

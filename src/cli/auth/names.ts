@@ -1,8 +1,8 @@
 /** Parses and formats user names, role names and grants. */
 
+import { InvalidArgumentError } from 'commander';
 import { isJwt } from '../../base/auth/jwt.js';
 import { isTokenSecret } from '../../base/auth/token-secret.js';
-import { InvalidArgumentError } from 'commander';
 import { visibleName } from '../../base/text/visible-name.js';
 import type { RoleInfo, TokenInfo, WorkloadRule } from '../../client/index.js';
 import { CommandError, CommandExit } from '../../terminal/exit-codes.js';

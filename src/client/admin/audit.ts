@@ -128,7 +128,8 @@ export class AuditClient {
       entries.push(...page.entries.filter(({ token }) => !tokenName || token === tokenName).map(entryOf));
       if (page.removedMembers.length > 0) removed = { removedMembers: page.removedMembers };
       pageToken = page.nextPageToken;
-      if (pageToken === '' || entries.length >= limit) return { recording: page.recording, entries: entries.reverse(), ...removed };
+      if (pageToken === '' || entries.length >= limit)
+        return { recording: page.recording, entries: entries.reverse(), ...removed };
     }
   }
 

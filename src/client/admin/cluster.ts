@@ -77,6 +77,12 @@ export interface InvalidRecords {
   readonly total: number;
 }
 
+/** Options for `cluster.compact`. */
+export interface CompactOptions extends CallOptions {
+  /** Also waits until the old versions are deleted, so that no later backup has them. That can outlast `timeoutMs`. */
+  readonly physical?: boolean | undefined;
+}
+
 /** Administers the cluster. Available as `quorate.cluster`. Methods reject with a `QuorateError`. */
 export class ClusterClient {
   /** @internal Created by `connect()`. */
@@ -191,9 +197,12 @@ export class ClusterClient {
    * existing key.
    * @throws QuorateError REVISION_COMPACTED, REVISION_IN_FUTURE
    */
-  compact(revision?: number, options?: CallOptions): Promise<{ readonly compactedRevision: number }> {
-    const request = { revision, requestId: this.connection.nextRequestId() };
-    return this.connection.unary(procedures.compact, request, options);
+  async compact(revision?: number, options?: CompactOptions): Promise<{ readonly compactedRevision: number }> {
+    const request = { revision, requestId: this.connection.nextRequestId(), physical: options?.physical };
+    for (;;) {
+      const { compactedRevision, deleting } = await this.connection.unary(procedures.compact, request, options);
+      if (!deleting || !request.physical) return { compactedRevision };
+    }
   }
 
   /** Lists stored records that this version considers invalid. Requires the `admin` permission. */
@@ -350,6 +359,6 @@ const procedures = {
   },
   compact: {
     method: clusterService.compact,
-    convert: ({ compactedRevision }: CompactResponse) => ({ compactedRevision }),
+    convert: (response: CompactResponse) => response,
   },
 };

@@ -1,6 +1,7 @@
 /** Reads, publishes and watches config documents. */
 
 import { present } from '../../base/assert.js';
+import { plainCopy, type ValueCopy } from '../../base/documents/value-copy.js';
 import { QuorateError } from '../../base/errors.js';
 import {
   type ConsumerIn,
@@ -78,6 +79,14 @@ export interface GetOptions extends ReadOptions, ForAllOption {
 
 /** Options for `config.release`. */
 export interface ReleaseOptions extends Omit<PutOptions, 'waitMs'>, CanaryOptions {}
+
+/** The result of `config.redact`. */
+export interface Redacted extends Published {
+  /** At most 1,000 other places that held the value, starting with those that still do. Absent if there were none. */
+  readonly copies?: readonly ValueCopy[];
+  /** The number of further copies. */
+  readonly unlistedCopies?: number;
+}
 
 /** The result of `config.rollback`. */
 export interface RolledBack extends Published {
@@ -425,10 +434,11 @@ export class ConfigClient {
   }
 
   /**
-   * Permanently erases the value of an older version. Requires the `admin` permission.
+   * Permanently erases the value of an older version, and that of its copies that are not in use. Requires the `admin`
+   * permission.
    * @throws QuorateError VERSION_NOT_FOUND, VERSION_IN_FORCE
    */
-  async redact(name: DocumentName, version: number, options?: CallOptions): Promise<Published> {
+  async redact(name: DocumentName, version: number, options?: CallOptions): Promise<Redacted> {
     const ref = parseDocumentName(name);
     if (!ref) return rejectInvalidName(name);
     return this.connection.unary(procedures.forget, { namespace: ref.namespace, key: ref.key, version }, options);
@@ -601,7 +611,11 @@ const procedures = {
   history: { method: configService.history, convert: versionsOf },
   forget: {
     method: configService.forget,
-    convert: ({ version, header }: ForgetResponse) => ({ version, revision: header?.revision ?? 0 }),
+    convert: ({ version, header, copies, unlistedCopies }: ForgetResponse): Redacted => ({
+      version,
+      revision: header?.revision ?? 0,
+      ...(copies.length > 0 && { copies: copies.map(plainCopy), unlistedCopies }),
+    }),
   },
   rollback: {
     method: configService.rollback,

@@ -114,7 +114,9 @@ export function Audit() {
 
 function what(entry: AuditEntry) {
   const { outcome, protocol, call, member, token, revoked, sub, workload } = entry;
-  const origin = [token && `with ${revoked ? 'revoked ' : ''}token ${token}`, sub, workload].filter(Boolean).map((each) => `, ${each}`);
+  const origin = [token && `with ${revoked ? 'revoked ' : ''}token ${token}`, sub, workload]
+    .filter(Boolean)
+    .map((each) => `, ${each}`);
   const words = describeAuditEntry(entry);
   const isRejected = outcome !== 'ok' && outcome !== 'unknown';
   return (

@@ -52,7 +52,7 @@ import { ConfigRules } from './config/rules.js';
 import { SecretView } from './config/secret-view.js';
 import { RequestDeduplication } from './deduplication.js';
 import { EraTable } from './era.js';
-import { asError, failure, forStorage } from './failure.js';
+import { asError, failure, forRetries, forStorage } from './failure.js';
 import { type Contents, historyOf, memoryOf } from './footprint.js';
 import { checkScope, scopes } from './gate.js';
 import type { Growth } from './growth.js';
@@ -236,7 +236,15 @@ export class StateMachine {
   }
   get documents(): Omit<
     DocumentVersions,
-    'inheritFloor' | 'added' | 'released' | 'pruned' | 'purged' | 'forgetNamespace' | 'load' | 'finishLoad'
+    | 'inheritFloor'
+    | 'added'
+    | 'addedLayers'
+    | 'released'
+    | 'pruned'
+    | 'purged'
+    | 'forgetNamespace'
+    | 'load'
+    | 'finishLoad'
   > {
     return this.parts.documents;
   }
@@ -461,7 +469,7 @@ export class StateMachine {
       appliedAt: this.parts.clock,
       command: command.kind,
       fingerprint,
-      outcome,
+      outcome: result.kind === 'error' ? { ...outcome, result: forRetries(result, this.level) } : outcome,
     });
     return outcome;
   }
@@ -478,7 +486,8 @@ export class StateMachine {
   }
 
   /** Runs one operation of a bulk packet like any other command, but without a detailed result. */
-  private readonly runOperation: RunOperation = (operation) => forStorage(this.run(operation, false), this.level);
+  private readonly runOperation: RunOperation = (operation) =>
+    forRetries(forStorage(this.run(operation, false), this.level), this.level);
 
   private meta(): StateMachineMeta {
     return {

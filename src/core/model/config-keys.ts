@@ -15,6 +15,7 @@ export const HISTORY_ROOT = '/quorate/history/' as Key;
 export const PURGED_ROOT = '/quorate/purged/';
 const VERSION_DIGITS = 10;
 const LINE_END = 0x0a;
+const CLOSING_BRACE = 0x7d;
 
 export interface DocumentName {
   readonly namespace: string;
@@ -119,6 +120,11 @@ export function historyRecord(head: HistoryHead, value: Uint8Array): Uint8Array 
   const record = Buffer.allocUnsafeSlow(Buffer.byteLength(line) + value.byteLength);
   record.set(value, record.write(line));
   return record;
+}
+
+/** Returns true if a history record has a `source`, without parsing it: only that object can end the line. */
+export function hasSource(record: Uint8Array): boolean {
+  return record[record.indexOf(LINE_END) - 2] === CLOSING_BRACE;
 }
 
 /** Parses a record created by historyRecord. The returned value is a view of the record, not a copy. */

@@ -1,15 +1,13 @@
 /** Implements etcd's Compact RPC. */
+
 import { QuorateError } from '../../base/errors.js';
 import { need } from '../../core/model/grant.js';
-import { staleRead } from '../../server/call/call.js';
 import type { UnaryCall } from '../../server/call/unary-call.js';
+import { whenScrubbed } from '../../server/call/when-scrubbed.js';
 import type { CompactionRequest, CompactionResponseIn } from '../../wire/proto/gen/etcd.js';
 import { etcdError } from './errors.js';
 import { etcdHeader } from './header.js';
 import { numberOf, revisionOfInt64 } from './int64.js';
-
-/** How often a physical compaction request polls for completion. */
-const pollMs = 10;
 
 /**
  * Responds once the revision is compacted. With `physical`, it also waits until this member has removed the old
@@ -24,8 +22,12 @@ export function onCompact(request: CompactionRequest, call: UnaryCall<Compaction
   const revision = revisionOfInt64(request.revision);
   call.executeOrFail({ kind: 'compact', revision }, '', 'compact', (_result, after) => {
     const respond = () => call.reply({ header: etcdHeader(call.replica, after) });
-    if (request.physical) whenScrubbed(call, respond);
-    else respond();
+    if (!request.physical) respond();
+    else
+      whenScrubbed(call, call.waitUntil, (isScrubbing) => {
+        if (isScrubbing) throw unfinished();
+        respond();
+      });
   });
 }
 
@@ -37,15 +39,6 @@ function compactNothing(request: CompactionRequest, call: UnaryCall<CompactionRe
   call.readAt(undefined, (machine) => {
     if (numberOf(request.revision) < 0 || machine.compactedRevision > 0) throw etcdError('Compacted');
     call.reply({ header: etcdHeader(call.replica, machine.revision) });
-  });
-}
-
-function whenScrubbed(call: UnaryCall<CompactionResponseIn>, respond: () => void, end = call.waitUntil): void {
-  if (call.over) return;
-  call.readAt(staleRead, ({ compacting }) => {
-    if (!compacting) respond();
-    else if (performance.now() > end) throw unfinished();
-    else setTimeout(() => whenScrubbed(call, respond, end), pollMs);
   });
 }
 

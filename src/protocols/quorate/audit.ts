@@ -1,9 +1,9 @@
 /** `quorate.v1.AuditService`. */
 
-import { removedMembers } from '../../server/audit/removed-members.js';
 import { since } from '../../base/levels.js';
 import { need } from '../../core/model/grant.js';
 import type { Audit } from '../../server/audit/audit.js';
+import { removedMembers } from '../../server/audit/removed-members.js';
 import type { Access } from '../../server/call/access.js';
 import { headerOf } from '../../server/call/header.js';
 import { atLevel } from '../../server/call/level.js';
@@ -14,7 +14,12 @@ export function serveAudit(table: Handlers, audit: Audit): void {
   table.unary(auditService.list, (request, call) => {
     ifMayReadAudit(call, () => {
       call.after(audit.list(request), (page) =>
-        call.reply({ header: headerOf(call.replica, call.revision), recording: audit.isOn, ...page, removedMembers: removedMembers(call.machine, request) }),
+        call.reply({
+          header: headerOf(call.replica, call.revision),
+          recording: audit.isOn,
+          ...page,
+          removedMembers: removedMembers(call.machine, request),
+        }),
       );
     });
   });

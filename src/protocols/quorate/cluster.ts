@@ -17,6 +17,7 @@ import type { Replica } from '../../replica/types.js';
 import type { Access, Member } from '../../server/call/access.js';
 import { headerOf } from '../../server/call/header.js';
 import type { UnaryCall } from '../../server/call/unary-call.js';
+import { whenScrubbed } from '../../server/call/when-scrubbed.js';
 import type { Conditions } from '../../server/conditions/conditions.js';
 import { type Handlers, withPermission } from '../../server/grpc/handlers.js';
 import { memberName } from '../../server/peer-query/local-status.js';
@@ -220,16 +221,15 @@ function onUpgrade(_request: UpgradeRequest, call: UnaryCall<UpgradeResponseIn>)
   call.settle(call.raiseLevel().then((level) => ({ header: headerOf(replica, call.revision), level })));
 }
 
+const scrubWaitMs = 1_000;
+
 function onCompact(request: CompactRequest, call: UnaryCall<CompactResponseIn>): void {
   checkRequestId(request.requestId);
   const revision = checkRevision(request.revision, 'revision');
-  call.executeAndReply(
-    { kind: 'compact', revision },
-    request.requestId,
-    'compact',
-    ({ compactedRevision }, header) => ({
-      header,
-      compactedRevision,
-    }),
-  );
+  call.executeOrFail({ kind: 'compact', revision }, request.requestId, 'compact', ({ compactedRevision }, after) => {
+    const respond = (deleting: boolean) =>
+      call.reply({ header: headerOf(call.replica, after), compactedRevision, deleting });
+    if (request.physical) whenScrubbed(call, call.waitAtMost(scrubWaitMs), respond);
+    else respond(call.machine.compacting);
+  });
 }

@@ -37,7 +37,7 @@ export function entryOf(line: string): AuditEntry | undefined {
 }
 
 /** @throws QuorateError INVALID_FIELD */
-export function filterOf(request: ListAuditRequest): (entry: AuditEntry) => boolean {
+export function filterOf(request: ListAuditRequest): (entry: Omit<AuditEntry, 'revoked'>) => boolean {
   const { who, what, refused, logins, sinceMs, tokenName } = request;
   const wanted = what === '' ? undefined : parseNames(what);
   if (what !== '' && !wanted)

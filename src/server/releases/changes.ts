@@ -88,7 +88,9 @@ function movesIn(changes: readonly Change[]): Moves {
   if (!moves) {
     const all = changes
       .filter(({ current }) => !current.deleted && current.key.startsWith(RELEASE_ROOT))
-      .map(({ current }) => ({ release: parseRelease(current.value), record: current }));
+      .map(({ current }) => ({ release: parseRelease(current.value), record: current }))
+      // A redaction rewrites a release that has ended, without moving it.
+      .filter(({ release, record }) => isOpen(release) || release.movedAt === record.modRevision);
     moves = { all, changes: new Map() };
     knownMoves.set(changes, moves);
   }

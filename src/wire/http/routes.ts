@@ -446,7 +446,25 @@ export const routes = {
       nextVersion: count.describe('The number of the next version. A restore or a purge skips numbers.'),
     }),
   ),
-  'POST /forget/{namespace}/{key...}': route('Permanently redact an older version', { version: count }, Published),
+  'POST /forget/{namespace}/{key...}': route(
+    'Permanently redact an older version, and its copies that are not in use',
+    { version: count },
+    Published.extend({
+      copies: z
+        .array(
+          z.object({
+            namespace: z.string(),
+            key: z.string(),
+            version: count.describe('0 for the content of an unpublished proposal.'),
+            inUse: z.boolean().describe('Whether it remains. Otherwise it was redacted too.'),
+            proposal: count.describe('The open proposal that needs it, or 0.'),
+          }),
+        )
+        .optional()
+        .describe('At most 1,000 other places that held the value, starting with those that still do.'),
+      unlistedCopies: count.optional(),
+    }),
+  ),
   'POST /purge/{namespace}': route(
     'Purge the history of deleted documents',
     {
@@ -798,7 +816,16 @@ export const routes = {
       logins: flag.describe('Include successful logins.'),
       ...pageParams,
     },
-    z.object({ entries: z.array(AuditEntry), recording: z.boolean(), silent, nextPageToken, removedMembers: z.array(z.string()).optional().describe('Removed members, whose entries are missing. Only on the first page.') }),
+    z.object({
+      entries: z.array(AuditEntry),
+      recording: z.boolean(),
+      silent,
+      nextPageToken,
+      removedMembers: z
+        .array(z.string())
+        .optional()
+        .describe('Removed members, whose entries are missing. Only on the first page.'),
+    }),
   ),
 
   'GET /openapi.json': route('Get this API as an OpenAPI 3.1 document; needs no login', {}, z.looseObject({})),

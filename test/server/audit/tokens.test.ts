@@ -19,9 +19,12 @@ it('filters by token, also if a member ignores the filter', async () => {
   for (const key of ['b', 'c', 'd']) await put(other, key);
   const names = async () => [
     (await command('audit --token-name deploy --limit 1')).output.match(/prod\/\w/g),
-    (await http.call('GET /audit', { tokenName: 'deploy' })).entries.map(({ name }) => name),
+    (await http.call('GET /audit', { tokenName: 'deploy' })).entries.flatMap(({ action, name }) =>
+      action === 'config put' ? name : [],
+    ),
   ];
-  expect(await audited.entries({ tokenName: 'deploy' })).toMatchObject([{ name: 'prod/a' }]);
+  const entries = await audited.entries({ tokenName: 'deploy' });
+  expect(new Set(entries.map(({ token }) => token))).toEqual(new Set(['deploy']));
   expect(await names()).toEqual([['prod/a'], ['prod/a']]);
   const list = audited.audit.list.bind(audited.audit);
   vi.spyOn(audited.audit, 'list').mockImplementation((request) => list({ ...request, tokenName: '' }));

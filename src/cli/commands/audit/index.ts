@@ -1,11 +1,11 @@
-import { visibleName } from '../../../base/text/visible-name.js';
-import { authName, checkTokenName } from '../../auth/names.js';
 import type { Command } from 'commander';
+import { visibleName } from '../../../base/text/visible-name.js';
 import type { AuditEntry, AuditQuery } from '../../../client/index.js';
 import { callCommand, callSettings, printResult } from '../../../terminal/call.js';
 import { type Cell, counted, escapeControls, table, time } from '../../../terminal/output/table.js';
 import { pointInTime, positive } from '../../../terminal/parse.js';
 import type { Terminal } from '../../../terminal/terminal.js';
+import { authName, checkTokenName } from '../../auth/names.js';
 import { RenamedOption } from '../../renamed-option.js';
 import { currentName } from '../../subcommands.js';
 import { failIfUnreachable, queryAllMembers } from './all-members.js';

@@ -15,6 +15,7 @@ export function compactCommand(terminal: Terminal): Command {
       'after',
       `
 After compaction, you cannot read at an older revision or resume a watch from one. Document history is kept.
+The command waits until the old revisions are deleted, so that no later backup contains them.
 
 Examples:
   quorate cluster compact
@@ -22,7 +23,7 @@ Examples:
     )
     .action((revision: number | undefined, _options: object, command: Command) =>
       withClient(command, terminal, async ({ client, printResult }) => {
-        const { compactedRevision } = await client.cluster.compact(revision ?? 0);
+        const { compactedRevision } = await client.cluster.compact(revision ?? 0, { physical: true });
         printResult({ compactedRevision }, () => `compacted up to revision ${compactedRevision}`);
       }),
     );

@@ -1,5 +1,7 @@
 import type { Command } from 'commander';
+import { copyText } from '../../../base/documents/value-copy.js';
 import { callCommand } from '../../../terminal/call.js';
+import { counted, escapeControls } from '../../../terminal/output/table.js';
 import { type DocumentName, documentName, positive } from '../../../terminal/parse.js';
 import { withClient } from '../../../terminal/session.js';
 import type { Terminal } from '../../../terminal/terminal.js';
@@ -14,15 +16,22 @@ export function redactCommand(terminal: Terminal): Command {
 This cannot be undone, and requires an administrator. The history still shows who published the version and
 when.
 
+Copies are redacted too: versions with the same key and value in any namespace, and versions that were merged
+from them. A copy that is in use stays, and is listed with the command that removes it.
+
 Example:
   quorate config redact prod/db/url --version 1`,
     )
     .action((name: DocumentName, { version }: { version: number }, command: Command) =>
       withClient(command, terminal, async ({ client, printResult }) => {
-        const redacted = await client.config.forget(name, version);
+        const redacted = await client.config.redact(name, version);
         printResult({ ...name, ...redacted }, () => `${name.namespace}/${name.key}: version ${version} is redacted`);
+        for (const copy of redacted.copies ?? [])
+          terminal.writeError(escapeControls(`${copy.inUse ? 'warning: ' : ''}${copyText(copy)}`));
+        if (redacted.unlistedCopies)
+          terminal.writeError(`and ${counted(redacted.unlistedCopies, 'more copy', 'more copies')}`);
         terminal.writeError(
-          'warning: the value remains in older revisions until "quorate cluster compact", in the members\' data files for longer, and in backups permanently: rotate the secret',
+          'warning: the value remains in older revisions until "quorate cluster compact", in the members\' data files for longer, and in existing backups permanently: rotate the secret',
         );
       }),
     );

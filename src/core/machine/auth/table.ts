@@ -1,6 +1,5 @@
 /** Users, roles, tokens and issuers, and the permissions of each principal. Stored outside the key space. */
 
-import { RevokedTokens } from './revoked-tokens.js';
 import { ANONYMOUS, MEMBER, type MemberId, type Principal, UNKNOWN_CALLER } from '../../../base/ids.js';
 import { AUDIT_HEAD_RECORDS, type AuditHead } from '../../model/audit-head.js';
 import type { Grant } from '../../model/grant.js';
@@ -11,6 +10,7 @@ import { ANONYMOUS_ROLE, DNS_ROLE, ROOT_ROLE, type Role, type Token, type User }
 import type { Journal } from '../kv/journal.js';
 import { EndedSessions } from './ended-sessions.js';
 import { RecordMap } from './record-map.js';
+import { RevokedTokens } from './revoked-tokens.js';
 
 /** The record that holds the session signing key. Backups omit it, because the key allows forging sessions. */
 export const SIGNING_KEY_RECORD = 'key/';

@@ -1,10 +1,10 @@
 /** The command that changes users, roles, tokens and issuers. */
 
-import type { Token } from '../../model/users.js';
 import { unreachable } from '../../../base/assert.js';
 import { since } from '../../../base/levels.js';
 import { need, type VerbOf } from '../../model/grant.js';
 import { message } from '../../model/messages/message.js';
+import type { Token } from '../../model/users.js';
 import { type Derivation, deriveToken, isExtension } from '../auth/derived-tokens.js';
 import type { LoginSession } from '../auth/ended-sessions.js';
 import {

@@ -7,6 +7,7 @@ import { need } from '../../model/grant.js';
 import { message } from '../../model/messages/message.js';
 import { undoOfHistory } from '../changes/undo-rules.js';
 import { configVersion } from '../config/config-view.js';
+import { eraseQuotes } from '../config/quotes.js';
 import { failure, levelTooLow } from '../failure.js';
 import { scopes } from '../gate.js';
 import { EMPTY_VALUE } from '../kv/values.js';
@@ -52,14 +53,24 @@ export const configForget: CommandType<'configForget', ConfigForgetCommand> = {
       // Erase the hash too, because it would allow a brute-force search for a leaked password.
       const head = { ...found, sha256: '', source: undefined, forgotten: { revision: found.revision } };
       parts.keys.put(historyKey(namespace, key, version), historyRecord(head, EMPTY_VALUE), NO_LEASE);
-      parts.keys.commit();
     }
+    // Also for a version that was redacted at a lower feature level.
+    eraseQuotes(parts, command, version);
+    parts.keys.commit();
     return { kind: 'configPublish', versions: [version] };
   },
   growth: () => 'none',
 };
 
-function isServed({ documents, releases }: Parts, { namespace, key, version }: ConfigForgetCommand): boolean {
+interface State {
+  readonly documents: Pick<Parts['documents'], 'stableVersion' | 'lastVersion'>;
+  readonly releases: Parts['releases'];
+}
+
+export function isServed(
+  { documents, releases }: State,
+  { namespace, key, version }: Omit<ConfigForgetCommand, 'kind'>,
+): boolean {
   if (version === documents.stableVersion(namespace, key)) return true;
   return version === documents.lastVersion(namespace, key) && releases.openReleaseOf(namespace, key) !== undefined;
 }

@@ -9,6 +9,7 @@ import {
   configKey,
   type DocumentName,
   HISTORY_ROOT,
+  hasSource,
   historyKey,
   historyPrefix,
   PURGED_ROOT,
@@ -29,6 +30,8 @@ interface Versions {
   kept: readonly number[];
   /** The versions that are in an open release or were aborted. */
   unstable: readonly number[];
+  /** Set if a kept version may have layers. Members can differ in it, so it only narrows searches. */
+  mayHaveLayers?: true;
 }
 
 const none: readonly number[] = [];
@@ -174,6 +177,16 @@ export class DocumentVersions {
     }
   }
 
+  /** Call this after added(), for a version that has layers. */
+  addedLayers(namespace: string, key: string): void {
+    this.findOrAdd(namespace, key).mayHaveLayers = true;
+  }
+
+  /** Returns false if none of the document's kept versions has layers. */
+  mayHaveLayers(namespace: string, key: string): boolean {
+    return this.find(namespace, key)?.mayHaveLayers ?? false;
+  }
+
   /**
    * Records whether a version in a release is stable. `stable` is the stable version according to the release's record.
    */
@@ -217,6 +230,7 @@ export class DocumentVersions {
     if (!name) return;
     if (deleted) this.pruned(name.namespace, name.key, name.version);
     else this.added(name.namespace, name.key, name.version, true);
+    if (!deleted && hasSource(value)) this.addedLayers(name.namespace, name.key);
     // Loading replaces nothing.
     this.replaced.versions.clear();
   }
@@ -232,7 +246,7 @@ export class DocumentVersions {
   }
 
   /** Returns the revision that added a version, or 0 if the version is not kept. */
-  private revisionOf(namespace: string, key: string, version: number): number {
+  revisionOf(namespace: string, key: string, version: number): number {
     const entry = this.keys.index.get(historyKey(namespace, key, version));
     return entry?.live ? entry.createRevision : 0;
   }

@@ -101,6 +101,7 @@ export function addVersion(parts: Parts, change: ConfigChange, label: Attributio
   };
   keys.put(historyKey(namespace, key, version), historyRecord(head, value), NO_LEASE);
   documents.added(namespace, key, version, release === undefined);
+  if (source) documents.addedLayers(namespace, key);
   const surplus = version - bounds.keptVersions;
   if (parts.level >= since.stableHistory) pruneHistory(parts, change);
   else if (surplus > 0 && surplus !== documents.stableVersion(namespace, key)) prune(parts, change, surplus);

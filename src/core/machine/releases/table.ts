@@ -6,6 +6,7 @@ import { type Key, NO_LEASE, type Revision, revision as revisionOf } from '../..
 import { prefixRange } from '../../../base/ranges.js';
 import { type ConfigVersion, historyKey, parseHistoryRecord } from '../../model/config-keys.js';
 import type { KeyVersion } from '../../model/key-version.js';
+import { withoutQuote } from '../../model/messages/message.js';
 import { type AnalysisResult, analysisResultKey } from '../../model/releases/analysis.js';
 import {
   isOpen,
@@ -176,6 +177,18 @@ export class ReleaseTable {
     this.track(release);
   }
 
+  /** Erases outside error text from a release that has ended, in the open revision. That is no transition. */
+  eraseQuotes(release: Release): void {
+    const why = release.byGuard ? withoutQuote(release.why) : release.why;
+    if (why !== release.why)
+      this.keys.put(releaseKey(release.namespace, release.id), releaseRecord({ ...release, why }), NO_LEASE);
+    const result = this.analysisResultOf(release);
+    // The memory has the text of the latest failure, and only serves the next round.
+    if (!result || (!result.memory && withoutQuote(result.why) === result.why)) return;
+    const erased = { ...result, why: withoutQuote(result.why), memory: undefined };
+    this.keys.put(analysisResultKey(release), Buffer.from(JSON.stringify(erased)), NO_LEASE);
+  }
+
   /** Forgets a version whose history record was deleted. A release is deleted along with the last of its versions. */
   pruned(namespace: string, key: string, version: number): void {
     const release = this.ofVersion(namespace, key, version);
@@ -207,12 +220,17 @@ export class ReleaseTable {
     else this.opened.delete(id);
     if (release.guard && isOpen(release)) this.timed.add(id);
     else this.timed.delete(id);
-    this.written.set(namespace, release.movedAt);
+    // A snapshot has a release whose quotes were erased after newer ones, and perhaps twice.
+    this.written.set(namespace, Math.max(release.movedAt, this.written.get(namespace) ?? 0));
     for (const { key, version, base } of release.versions) {
       this.origins.set(historyKey(namespace, key, version), id);
       this.documents.released(namespace, key, version, state === 'FOR_ALL' ? version : base);
-      if (state === 'TAKEN_BACK' && release.byGuard)
-        this.rejected.set(`${namespace}/${key}`, [...this.rejectedVersions(namespace, key), version]);
+      if (state !== 'TAKEN_BACK' || !release.byGuard) continue;
+      const rejected = new Set([...this.rejectedVersions(namespace, key), version]);
+      this.rejected.set(
+        `${namespace}/${key}`,
+        [...rejected].sort((a, b) => a - b),
+      );
     }
   }
 

@@ -1,13 +1,57 @@
+import { since } from '../../../base/levels.js';
+import { isServed } from '../../../core/machine/commands/config-forget.js';
+import { asError } from '../../../core/machine/failure.js';
 import { need } from '../../../core/model/grant.js';
 import { checkConfigKey, checkNamespace, checkNotNegative } from '../../../core/model/validate.js';
+import { atLevel } from '../../../server/call/level.js';
 import type { UnaryCall } from '../../../server/call/unary-call.js';
+import { type Copy, findCopies, type VersionName } from '../../../server/config/copies.js';
 import type { ForgetRequest, ForgetResponseIn } from '../../../wire/proto/gen/quorate.js';
 
-export function onForget({ namespace, key, version }: ForgetRequest, call: UnaryCall<ForgetResponseIn>): void {
+type ForgetCall = UnaryCall<ForgetResponseIn>;
+
+const listedCopies = 1_000;
+const commandsInFlight = 64;
+
+export function onForget({ namespace, key, version }: ForgetRequest, call: ForgetCall): void {
   checkNamespace(namespace);
   checkConfigKey(key);
   checkNotNegative(version, 'version');
   call.require(need.admin);
-  const command = { kind: 'configForget', namespace, key, version } as const;
-  call.executeAndReply(command, '', 'configPublish', (_result, header) => ({ header, version }));
+  const name = { namespace, key, version };
+  const finish = (all: readonly Copy[]): void =>
+    call.executeAndReply({ kind: 'configForget', ...name }, '', 'configPublish', (_result, header) => {
+      const copies = all.toSorted((a, b) => Number(b.inUse) - Number(a.inUse)).slice(0, listedCopies);
+      return { header, version, copies, unlistedCopies: all.length - copies.length };
+    });
+  atLevel(call, since.secrets, () =>
+    call.readAt(undefined, (machine) => {
+      const original = machine.configVersion(namespace, key, version);
+      // The state machine has the error for these.
+      if (!original || original.deleted || isServed(machine, name)) finish([]);
+      else
+        call.inSteps(findCopies(call, original), (copies) =>
+          call.after(redactUnused(call, copies), () => finish(copies)),
+        );
+    }),
+  );
+}
+
+/** A copy goes before the version that leads to it, so that an interrupted redaction finds the rest when it is repeated. */
+async function redactUnused(call: ForgetCall, copies: readonly Copy[]): Promise<void> {
+  const unused = copies.filter(({ inUse }) => !inUse).reverse();
+  for (let at = 0; at < unused.length && !call.over; at += commandsInFlight)
+    await Promise.all(unused.slice(at, at + commandsInFlight).map((copy) => redact(call, copy)));
+}
+
+function redact(call: ForgetCall, { namespace, key, version }: VersionName): Promise<void> {
+  return new Promise((resolve, reject) =>
+    call.replicate({ kind: 'configForget', namespace, key, version }, '', call.waitUntil, (error, outcome) => {
+      const result = outcome?.result;
+      if (!result) reject(error);
+      // A version that was pruned meanwhile is gone too.
+      else if (result.kind === 'error' && result.reason !== 'VERSION_NOT_FOUND') reject(asError(result));
+      else resolve();
+    }),
+  );
 }

@@ -1,11 +1,11 @@
 /** Merges the audit logs of all members. */
 
-import { removedMembers } from '../../../server/audit/removed-members.js';
 import { RecentMap } from '../../../base/collections/recent-map.js';
 import type { Key } from '../../../base/ids.js';
 import { limits } from '../../../base/limits.js';
 import { namesText } from '../../../core/model/grant-text.js';
 import { filterOf } from '../../../server/audit/filter.js';
+import { removedMembers } from '../../../server/audit/removed-members.js';
 import type { Calls } from '../../../server/call/calls.js';
 import { PeerQuerier, type PeerResponses } from '../../../server/peer-query/peer-querier.js';
 import type { PeerQueries } from '../../../server/peer-query/queries.js';
