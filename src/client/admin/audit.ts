@@ -122,14 +122,15 @@ export class AuditClient {
     const entries: AuditEntry[] = [];
     let removed: Pick<AuditList, 'removedMembers'> = {};
     for (let pageToken = ''; ; ) {
-      const request = { ...filter, pageToken, limit: Math.min(limit - entries.length, limits.auditPageEntries) };
+      // Older members ignore the filter by token, so small pages would take long to search.
+      const wanted = tokenName && pageToken ? limits.auditPageEntries : limit - entries.length;
+      const request = { ...filter, pageToken, limit: Math.min(wanted, limits.auditPageEntries) };
       const page = await this.connection.unary(procedures.list, request, query, only);
-      // Older members ignore the filter by token.
       entries.push(...page.entries.filter(({ token }) => !tokenName || token === tokenName).map(entryOf));
       if (page.removedMembers.length > 0) removed = { removedMembers: page.removedMembers };
       pageToken = page.nextPageToken;
       if (pageToken === '' || entries.length >= limit)
-        return { recording: page.recording, entries: entries.reverse(), ...removed };
+        return { recording: page.recording, entries: entries.slice(0, limit).reverse(), ...removed };
     }
   }
 

@@ -3,6 +3,7 @@ import { index } from '../../../src/base/ids.js';
 import { runCli } from '../../cli/run-cli.js';
 import { HttpApi } from '../../support/http-api.js';
 import { startMember } from '../secrets/fixture.js';
+import { everything } from './fixture.js';
 
 async function start() {
   const member = await startMember({ inUse: false });
@@ -27,7 +28,7 @@ it('filters by token, also if a member ignores the filter', async () => {
   expect(new Set(entries.map(({ token }) => token))).toEqual(new Set(['deploy']));
   expect(await names()).toEqual([['prod/a'], ['prod/a']]);
   const list = audited.audit.list.bind(audited.audit);
-  vi.spyOn(audited.audit, 'list').mockImplementation((request) => list({ ...request, tokenName: '' }));
+  vi.spyOn(audited.audit, 'list').mockImplementation((request) => list({ ...everything, ...request, tokenName: '' }));
   expect(await names()).toEqual([['prod/a'], ['prod/a']]);
   expect(await command(`audit --token-name ${deploy}`)).toMatchObject({
     code: 2,

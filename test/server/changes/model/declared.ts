@@ -6,7 +6,7 @@ import type { Commit } from './world.js';
 
 /** The records that state.ts observes, those that follow from them, and the timeline's own. */
 const observed =
-  /^(\/quorate\/(config|history|purged|layers|release|schema|namespace|service|nacos-service|registry|mark|weight)|user|role|token|issuer|state|quota|webhook|change)\//;
+  /^(\/quorate\/(config|history|purged|layers|release|schema|namespace|service|nacos-service|registry|mark|weight)|user|role|token|revoked|issuer|state|quota|webhook|change)\//;
 
 const exempt: Readonly<Record<Omission, RegExp>> = {
   rawKeys: /^raw /,
