@@ -257,6 +257,8 @@ export const since = {
   revokedTokens: 22,
   /** A redaction erases the error texts that may quote the version, and the stored results of requests have none. */
   redactedQuotes: 22,
+  /** Tokens, passwords, issuers, webhooks, proposals and releases record the credentials that made them. */
+  authorship: 22,
 } as const;
 
 /** The highest feature level that this version supports. */

@@ -82,6 +82,7 @@ export type {
 } from './auth/auth.js';
 export type { Credentials } from './auth/credentials.js';
 export type { GroupMapping, Issuer, IssuerOptions, IssuersClient, JwtTest } from './auth/issuers.js';
+export type { RemainingItem, Remains, RemainsSubject } from './auth/remains.js';
 export type { BalancerOptions } from './balancing/balancer.js';
 export type { FetchOptions } from './balancing/fetch.js';
 export type { Picked, PickOptions, RequestHeaders, ServicePickerOptions } from './balancing/service-picker.js';

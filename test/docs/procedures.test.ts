@@ -7,6 +7,7 @@ import { Page, root } from './page.js';
 import { perform, stepsIn } from './procedure.js';
 
 const operations = 'test/deploy/operations.verify.ts';
+const takingAway = 'test/docs/take-access-away.long.test.ts';
 const onKubernetes = 'test/deploy/manifests/procedures.verify.ts';
 
 /** The tests that run each page. Most belong to `verify -- deploy` or `verify -- manifests`. */
@@ -26,7 +27,8 @@ const runners: Readonly<Record<string, readonly string[]>> = {
   monitoring: [operations],
   quotas: [operations],
   runbook: [operations],
-  security: [operations, 'test/deploy/site.ts', 'test/e2e/secure-cluster.long.test.ts'],
+  security: [operations, 'test/deploy/site.ts', 'test/e2e/secure-cluster.long.test.ts', takingAway],
+  'take-access-away': [takingAway],
   tuning: [operations],
   upgrade: [operations],
 };
@@ -47,7 +49,9 @@ it.each(allPages().filter(({ file }) => file.startsWith('docs/operations/') && f
   ({ name, sections }) => {
     const code = (runners[name] ?? []).map((file) => readFileSync(path.join(root, file), 'utf8')).join('');
     const procedures = [...sections].filter(([, text]) => stepsIn(text).length > 0).map(([heading]) => heading);
-    const notRun = procedures.filter((heading) => !code.includes(`'${heading}'`));
+    const notRun = procedures.filter(
+      (heading) => ![`'${heading}'`, `"${heading}"`].some((each) => code.includes(each)),
+    );
     expect(notRun, 'run the section in a test, and list that test in `runners`').toEqual(descriptions[name] ?? []);
   },
 );

@@ -80,6 +80,10 @@ export const authLimits = {
   waitingPasswords: 100,
   /** How long a member tries to catch up with the leader before it denies a request based on its local permissions. */
   permissionsCatchUpMs: 1_000,
+  /** Maximum items in the list of what remains after a revocation. The others are counted. */
+  remainingItems: 1_000,
+  /** Maximum documents that `who-can` names for a user who reads a layer through them. */
+  inheritingDocuments: 20,
   /** Maximum combinations of client address and request type that a member tracks for anonymous requests. */
   anonymousCallers: 1_000,
 } as const;

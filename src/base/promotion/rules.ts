@@ -72,7 +72,11 @@ const reference = /\$secret["']?\s*[:=]\s*["']?([\w.-]+)\\?\/([^\s"',}\]]{1,256}
  */
 export function sourceSecretsIn(text: string, { source, target }: Direction): string[] {
   // Between two clusters, a namespace of the same name has the target's own secrets.
-  if (source === target) return [];
+  return source === target ? [] : secretsReferencedIn(text, source);
+}
+
+/** Like sourceSecretsIn, for any namespace. */
+export function secretsReferencedIn(text: string, source: string): string[] {
   const names = new Set<string>();
   for (const [, namespace, key = ''] of text.matchAll(reference)) {
     if (namespace === source) names.add(`${source}/${key.replaceAll('\\/', '/')}`);

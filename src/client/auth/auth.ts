@@ -13,6 +13,7 @@ import {
   type ChangeAuthResponse,
   type ListAnonymousCallersResponse,
   type ListAuthResponse,
+  type ListRemainsResponse,
   type WhoAmIResponse,
   type WhoCanResponse,
 } from '../../wire/proto/gen/quorate.js';
@@ -20,6 +21,7 @@ import { list } from '../checks.js';
 import type { Connection } from '../connection/connection.js';
 import type { CallOptions } from '../options.js';
 import { secretText } from './credentials.js';
+import { plainRemains, type Remains, type RemainsSubject, subjectMessage } from './remains.js';
 
 /** A user account. */
 export interface UserInfo {
@@ -64,6 +66,10 @@ export interface TokenInfo {
   readonly ruleOrder?: number;
   /** Set if a workload got this token in exchange for a JWT. */
   readonly derived?: true;
+  /** Absent if it was not recorded. */
+  readonly createdAt?: Date;
+  /** The creator, who is empty if anonymous, and the token that it used, if any. Recorded from feature level 22. */
+  readonly createdBy?: { readonly user: string; readonly token?: string };
 }
 
 /** Selects the JWTs that authenticate as a user. */
@@ -101,6 +107,15 @@ export interface Allowed {
     readonly name: string;
     readonly roles: readonly string[];
     readonly tokens: readonly string[];
+  }[];
+  /** For `config read`: the callers who lack it, but get the values through layered documents. Absent if there are none. */
+  readonly indirectReaders?: readonly {
+    /** Empty for anonymous callers, and therefore everyone. */
+    readonly user: string;
+    /** Up to 20 of those documents, among the ones that you may read. */
+    readonly documents: readonly string[];
+    /** The number of other documents. */
+    readonly more: number;
   }[];
 }
 
@@ -163,6 +178,9 @@ type Grants = string | readonly string[];
  * `admin` permission unless stated otherwise.
  */
 export class AuthClient {
+  /** @internal Set if the latest change has ended this client's own credential, so that it cannot call `remains`. */
+  ownRemains: Remains | undefined;
+
   /** @internal Created by `connect()`. */
   constructor(private readonly connection: Connection) {}
 
@@ -343,6 +361,14 @@ export class AuthClient {
   }
 
   /**
+   * Lists the records that outlast a deleted user, a changed password, a revoked token, lost permissions or a removed
+   * namespace. Users may ask about their own password and tokens.
+   */
+  remains(subjects: readonly RemainsSubject[], options?: CallOptions): Promise<Remains> {
+    return this.connection.unary(procedures.remains, { subjects: subjects.map(subjectMessage) }, options);
+  }
+
+  /**
    * Lists the anonymous clients that called one member in the last 24 hours, or since the member started. Requires the
    * `audit` permission.
    * @param endpoint One of the client's endpoints.
@@ -354,8 +380,11 @@ export class AuthClient {
     return this.connection.unary(procedures.anonymousCallers, {}, options, this.connection.endpointAt(endpoint));
   }
 
-  private change(change: ChangeAuthRequestIn, options: CallOptions | undefined): Promise<AuthToken | null> {
-    return this.connection.unary(procedures.change, { ...change, requestId: this.connection.nextRequestId() }, options);
+  private async change(change: ChangeAuthRequestIn, options: CallOptions | undefined): Promise<AuthToken | null> {
+    const request = { ...change, requestId: this.connection.nextRequestId() };
+    const { token, remains } = await this.connection.unary(procedures.change, request, options);
+    this.ownRemains = remains ? plainRemains(remains) : undefined;
+    return token;
   }
 
   private async all<Item>(
@@ -384,7 +413,8 @@ function roleOf({ name, grants }: AuthRole): RoleInfo {
 }
 
 function tokenOf(token: AuthToken): TokenInfo {
-  const { user, name, grants, permissions, expiresAtMs, expiring, rule, ruleOrder, derived } = token;
+  const { user, name, grants, permissions, expiresAtMs, expiring, rule, ruleOrder, derived, createdAtMs, createdBy } =
+    token;
   return {
     user,
     name,
@@ -395,6 +425,8 @@ function tokenOf(token: AuthToken): TokenInfo {
     ...(rule && { rule: { issuer: rule.issuer, claims: { ...rule.claims } } }),
     ...(ruleOrder > 0 && { ruleOrder }),
     ...(derived && { derived }),
+    ...(createdAtMs > 0 && { createdAt: new Date(createdAtMs) }),
+    ...(createdBy && { createdBy: { user: createdBy.user, ...(createdBy.token && { token: createdBy.token }) } }),
   };
 }
 
@@ -404,7 +436,8 @@ function created(token: AuthToken | null): TokenInfo {
 }
 
 const procedures = {
-  change: { method: authService.change, convert: ({ token }: ChangeAuthResponse) => token },
+  change: { method: authService.change, convert: (response: ChangeAuthResponse) => response },
+  remains: { method: authService.listRemains, convert: ({ remains }: ListRemainsResponse) => plainRemains(remains) },
   exchangeJwt: { method: authService.exchangeJwt, convert: ({ token }: ChangeAuthResponse) => token },
   list: { method: authService.list, convert: (page: ListAuthResponse) => page },
   whoAmI: {
@@ -419,11 +452,14 @@ const procedures = {
   },
   whoCan: {
     method: authService.whoCan,
-    convert: ({ enabled, anonymous, dns, users }: WhoCanResponse): Allowed => ({
+    convert: ({ enabled, anonymous, dns, users, indirectReaders }: WhoCanResponse): Allowed => ({
       enabled,
       anonymous,
       dns,
       users: users.map(({ name, roles, tokens }) => ({ name, roles, tokens })),
+      ...(indirectReaders.length > 0 && {
+        indirectReaders: indirectReaders.map(({ user, documents, more }) => ({ user, documents, more })),
+      }),
     }),
   },
   anonymousCallers: {

@@ -19,6 +19,7 @@ import { ReadFailure } from '../ui/notice.js';
 import { State } from '../ui/state.js';
 import { Table } from '../ui/table.js';
 import type { Column } from '../ui/table-head.js';
+import { Time } from '../ui/time.js';
 import { NewRuleDialog } from './rule-dialog.js';
 import { NewTokenDialog, RevokeToken } from './token-dialogs.js';
 
@@ -49,6 +50,17 @@ export function Tokens({ adding, onAdded }: { adding: boolean; onAdded: () => vo
       class: 'opt',
       cellClass: 'breaks quiet',
       cell: ({ permissions }) => list(permissions) || 'None',
+    },
+    {
+      title: 'Created',
+      class: 'opt',
+      cellClass: 'breaks quiet',
+      cell: ({ createdAtMs, createdBy }) => (
+        <>
+          {createdAtMs !== undefined && <Time at={createdAtMs} />}
+          {createdBy?.user && <div>by {visibleName(createdBy.user)}</div>}
+        </>
+      ),
     },
     { title: 'Expires', cellClass: 'nowrap', width: '140px', cell: (token) => <Expiry token={token} /> },
     {

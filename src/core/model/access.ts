@@ -75,6 +75,19 @@ export class AccessChange {
     return [...new Set(lines)];
   }
 
+  /** Returns the users who lose a permission, and those permissions. An empty name stands for the anonymous role. */
+  lostByUsers(): { users: string[]; grants: string[] } {
+    const [users, grants] = [[] as string[], new Set<string>()];
+    for (const user of ['', ...this.before.users.keys()]) {
+      const accessor: Accessor = user ? { kind: 'user', user } : { kind: 'role', role: ANONYMOUS_ROLE };
+      const had = this.entitlementOf(accessor, this.before);
+      const lost = had ? this.lostGrants(had, this.entitlementOf(accessor, this.after)) : [];
+      if (lost.length > 0) users.push(user);
+      for (const grant of lost) grants.add(grant);
+    }
+    return { users, grants: [...grants] };
+  }
+
   private accessors(): Accessor[] {
     const { before, after } = this;
     return [

@@ -3,6 +3,7 @@
 import type { Principal } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
 import { isLoopback } from '../../base/settings/address.js';
+import type { Authorship } from './authorship.js';
 import type { Claims } from './claims.js';
 
 export const ISSUER_RECORDS = 'issuer/';
@@ -57,6 +58,8 @@ export interface Issuer extends IssuerSettings {
   readonly fetchedKeys: readonly PublicKey[];
   /** The auth revision of the latest change, including one of the keys. */
   readonly revision: number;
+  /** Everyone who has added or changed the issuer since feature level 22. */
+  readonly madeBy?: Authorship;
 }
 
 export function keysOf({ staticKeys, fetchedKeys }: Issuer): readonly PublicKey[] {

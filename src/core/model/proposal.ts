@@ -4,8 +4,10 @@
  * are immutable. An amendment is a new proposal, so approving an id approves exactly that content, base version,
  * schedule and rollout.
  */
+
 import { asBuffer, decodeJson } from '../../base/bytes.js';
 import { ANONYMOUS, type Key, type Principal, type Revision } from '../../base/ids.js';
+import type { Authorship } from './authorship.js';
 import type { ChangeGroup } from './change-context.js';
 import type { DocumentName } from './config-keys.js';
 import { allNames, need, type RequiredPermission, type VerbOf } from './grant.js';
@@ -60,6 +62,8 @@ export interface Proposal {
   /** The authors of the superseded proposals, then of this one. Empty if the caller was anonymous. */
   readonly authors: readonly Signature[];
   readonly approvers: readonly Signature[];
+  /** The credentials of the last author. Absent below feature level 22. */
+  readonly madeBy?: Authorship;
   /** True if the proposal is not scheduled or its scheduled time has arrived. */
   readonly isDue: boolean;
   readonly state: ProposalState;

@@ -1,6 +1,7 @@
 /** Users, roles and tokens as stored in the state machine. */
 
 import type { Principal } from '../../base/ids.js';
+import type { Authorship } from './authorship.js';
 import type { Grant } from './grant.js';
 import type { Rule } from './rule.js';
 
@@ -22,9 +23,9 @@ export interface User {
   /** The person who owns this account. Reviews count all accounts of one person as one. See personOf. */
   readonly person?: string | undefined;
   /** Each password is a separate principal, so that changing it invalidates its sessions. */
-  readonly password?: { readonly id: Principal; readonly hash: string } | undefined;
+  readonly password?: { readonly id: Principal; readonly hash: string; readonly madeBy?: Authorship } | undefined;
   /** The SASL password for ZooKeeper clients, which is a principal too (server/secrets/sasl-passwords.ts). */
-  readonly sasl?: { readonly id: Principal; readonly encrypted: string } | undefined;
+  readonly sasl?: { readonly id: Principal; readonly encrypted: string; readonly madeBy?: Authorship } | undefined;
   /** Set for a person who logs in through an issuer. Such a user has no other credentials. */
   readonly sso?: SsoAccount | undefined;
 }
@@ -63,6 +64,8 @@ export interface Token {
   readonly expiresAtMs: number;
   /** Absent from tokens that were created below feature level 17. */
   readonly createdAtMs?: number | undefined;
+  /** Absent from derived tokens, and from tokens that were created below feature level 22. */
+  readonly madeBy?: Authorship;
   /** True once a member has seen the token in use shortly before its expiry. */
   readonly isExpiring?: true | undefined;
   /** Set for a workload rule: a token without a secret, which JWTs with matching claims authenticate as. */

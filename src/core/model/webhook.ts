@@ -1,4 +1,5 @@
 /** A webhook's settings and their validation. Errors never repeat the URL or the secret: both are credentials. */
+
 import { limits } from '../../base/limits.js';
 import {
   MATCH_ALL,
@@ -7,6 +8,7 @@ import {
   webhookEventGroups,
   webhookEventTypes,
 } from '../../base/webhooks.js';
+import type { Authorship } from './authorship.js';
 import { checkAtMost, checkNamespace, invalidField, shown } from './validate.js';
 
 /** The name prefix of the records that hold the webhooks' settings. */
@@ -38,6 +40,8 @@ export interface Webhook extends WebhookSettings {
   /** Increases with every change by an administrator. */
   readonly version: number;
   readonly createdAtMs: number;
+  /** Who set the URL. Absent if that was below feature level 22. */
+  readonly madeBy?: Authorship;
   /** After a rotation, requests are also signed with the previous secret for a while. */
   readonly previous?: { readonly secret: string; readonly untilMs: number } | undefined;
 }

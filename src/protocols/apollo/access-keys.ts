@@ -10,6 +10,7 @@ import { type Principal, UNKNOWN_CALLER } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
 import { decodeTextFile } from '../../base/system/text-file.js';
 import { wallNow } from '../../base/wall-clock.js';
+import { accessKeyNamespace, apolloUserPrefix } from '../../core/model/apollo-names.js';
 import { type ConfigVersion, type DocumentName, fullName } from '../../core/model/config-keys.js';
 import { need } from '../../core/model/grant.js';
 import { grantText } from '../../core/model/grant-text.js';
@@ -17,9 +18,6 @@ import { isSecret } from '../../core/model/secret.js';
 import { targetOf } from '../../net/http/target.js';
 import { isSameSecret } from '../../server/auth/authenticator.js';
 import type { HttpCall } from '../../server/http/http-call.js';
-
-/** Separate from the apps' documents, so that permission to publish those does not allow adding a key. */
-export const accessKeyNamespace = 'apollo-keys';
 
 /** Checks one request against its app's access keys. */
 export class AccessKeyCheck {
@@ -35,7 +33,7 @@ export class AccessKeyCheck {
     private readonly app: string,
   ) {
     this.document = { namespace: accessKeyNamespace, key: `${namespace}/${app}` };
-    this.userName = `apollo/${namespace}/${app}`;
+    this.userName = `${apolloUserPrefix}${namespace}/${app}`;
     this.signature = /^Apollo [^:]*:(.*)$/.exec(call.request.headers.authorization ?? '')?.[1];
     if (this.signature !== undefined) call.caller.findSigner = () => this.signer();
   }

@@ -5,8 +5,8 @@
 import { type Key, revision } from '../../base/ids.js';
 import { prefixRange } from '../../base/ranges.js';
 import type { StateMachine } from '../../core/machine/state-machine.js';
+import { accessKeyNamespace } from '../../core/model/apollo-names.js';
 import { configKey, configPrefix, historyPrefix } from '../../core/model/config-keys.js';
-import { accessKeyNamespace } from './access-keys.js';
 
 export function isAppId(text: string): boolean {
   return /^[\w.-]+$/.test(text);

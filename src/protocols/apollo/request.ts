@@ -1,11 +1,12 @@
 import { QuorateError } from '../../base/errors.js';
 import { limits } from '../../base/limits.js';
+import { accessKeyNamespace } from '../../core/model/apollo-names.js';
 import { type Consumer, checkConsumer } from '../../core/model/consumer.js';
 import { need } from '../../core/model/grant.js';
 import { checkLabel, checkNamespace, invalidField, shown } from '../../core/model/validate.js';
 import type { HttpCall, HttpDialect } from '../../server/http/http-call.js';
 import { textFailure } from '../../server/http/text-failure.js';
-import { AccessKeyCheck, accessKeyNamespace } from './access-keys.js';
+import { AccessKeyCheck } from './access-keys.js';
 import { isAppId, storedAppId } from './app-id.js';
 
 /** Failures are never 404, which would make a client give up instead of trying the next member. */

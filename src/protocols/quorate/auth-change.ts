@@ -27,6 +27,7 @@ import { headerOf } from '../../server/call/header.js';
 import type { UnaryCall } from '../../server/call/unary-call.js';
 import type { AuthRole, ChangeAuthRequest, ChangeAuthResponseIn, NewToken } from '../../wire/proto/gen/quorate.js';
 import { tokenView } from './auth-reads.js';
+import { ownRemains } from './remains.js';
 import { withEncryptedPassword } from './sasl-password.js';
 
 type ChangeCall = UnaryCall<ChangeAuthResponseIn>;
@@ -50,10 +51,12 @@ export function onChange(request: ChangeAuthRequest, call: ChangeCall, { prevent
   const change = changeOf(request, user);
   const password = (enable ?? addUser ?? setPassword)?.password || undefined;
   const isProtected = preventsLockout && !isRepeat && holder?.user.id !== call.caller.principal;
+  const { permissions } = call;
   const submit = (prepared: AuthChange): void =>
     changeAuth(call, isProtected ? withLockoutCheck(call, prepared) : prepared, requestId, (revision) => {
       const token = change.action === 'addToken' ? call.machine.auth.tokens.get(change.sha256) : undefined;
-      return { header: headerOf(call.replica, revision), token: token && tokenView(call.machine.auth, token) };
+      const remains = holder && ownRemains(call, change, holder.user.name, permissions);
+      return { header: headerOf(call.replica, revision), token: token && tokenView(call.machine.auth, token), remains };
     });
   const saslPassword = isRepeat ? undefined : request.setSaslPassword?.password;
   if (change.action === 'setSaslPassword' && saslPassword)

@@ -14,6 +14,7 @@ import { ANONYMOUS_ROLE, DNS_ROLE, type Token } from '../../core/model/users.js'
 import { isExpiring } from '../../server/auth/token-expiry.js';
 import { headerOf } from '../../server/call/header.js';
 import type { UnaryCall } from '../../server/call/unary-call.js';
+import { indirectReaders } from '../../server/remains/indirect-readers.js';
 import type {
   AllowedUserIn,
   AuthRoleIn,
@@ -142,13 +143,10 @@ export function onWhoCan(request: WhoCanRequest, call: UnaryCall<WhoCanResponseI
         });
       if (user) return false;
       const dns = grant.kind === 'service' && grant.verb === 'read' && permissionsOfRole(DNS_ROLE).allows(grant);
-      call.reply({
-        header: headerOf(call.replica, revision),
-        enabled: auth.enabled,
-        anonymous: can({ id: ANONYMOUS }),
-        dns,
-        users,
-      });
+      const direct = { enabled: auth.enabled, anonymous: can({ id: ANONYMOUS }), dns, users };
+      call.inSteps(indirectReaders(call, grant), (found) =>
+        call.reply({ header: headerOf(call.replica, revision), ...direct, indirectReaders: found }),
+      );
       return true;
     });
   });
@@ -168,7 +166,8 @@ export function tokenView(auth: AuthTable, token: Token): AuthTokenIn {
   const expiring = isExpiring(token, wallNow());
   const claims = Object.fromEntries(rule?.conditions.map(({ claim, value }) => [claim, value]) ?? []);
   const origin = { rule: rule && { issuer: rule.issuer, claims }, ruleOrder: rule && id, derived: derived && true };
-  return { user, name, grants: grants.map(grantText), expiresAtMs, permissions, expiring, ...origin };
+  const created = { createdAtMs: token.createdAtMs, createdBy: token.madeBy && (token.madeBy[0] ?? {}) };
+  return { user, name, grants: grants.map(grantText), expiresAtMs, permissions, expiring, ...origin, ...created };
 }
 
 function grantsOfUser(auth: AuthTable, user: string): readonly Grant[] {

@@ -13,6 +13,7 @@ import { authService, type LoginRequest, type LoginResponseIn } from '../../wire
 import { onChange } from './auth-change.js';
 import { onList, onWhoAmI, onWhoCan } from './auth-reads.js';
 import { onExchangeJwt } from './jwt-exchange.js';
+import { onListRemains } from './remains.js';
 import { onFinishSso, onStartSso, type SsoOptions } from './sso.js';
 
 export function serveUsers(table: Handlers, anonymous: AnonymousCallers, sso: SsoOptions): void {
@@ -30,6 +31,7 @@ export function serveUsers(table: Handlers, anonymous: AnonymousCallers, sso: Ss
   });
   table.unary(authService.list, onList);
   table.unary(authService.whoCan, onWhoCan);
+  table.unary(authService.listRemains, onListRemains);
   table.unary(authService.listAnonymousCallers, (_request, call) => {
     call.require(need.audit);
     const callers = anonymous.all().map((caller) => ({ ...caller, protocol: protocolOf(caller.call) }));

@@ -1,6 +1,6 @@
 /** Reads a cluster's users, roles, issuers and rules for core/model/access.ts, and warns about changes to them. */
 import { reasonOf } from '../../client/errors.js';
-import type { Issuer, QuorateClient, UserInfo, WorkloadRule } from '../../client/index.js';
+import type { Issuer, QuorateClient, RemainsSubject, UserInfo, WorkloadRule } from '../../client/index.js';
 import { AccessChange, type AccessIssuer, type AccessState, type AccessUser } from '../../core/model/access.js';
 import { parseGrant } from '../../core/model/grant-text.js';
 import { mayAdmitStrangers, missingAccountClaim } from '../../core/model/known-issuers.js';
@@ -34,21 +34,34 @@ export async function readAccess({ auth, issuers: issuersClient }: QuorateClient
   };
 }
 
-/** Makes a change, and then reports who has lost access through it. */
-export async function reportingLosses<T>({ client, writeError }: Session, change: () => Promise<T>): Promise<T> {
+/**
+ * Makes a change, and then reports who has lost access through it.
+ * @returns its result, and what it has taken away, which is undefined if that is unknown
+ */
+export async function reportingLosses<T>(
+  { client, writeError }: Session,
+  change: () => Promise<T>,
+): Promise<{ readonly result: T; readonly subjects: RemainsSubject[] | undefined }> {
   // If the caller may not read this, the change fails too, with the better error.
   const before = await readAccess(client).catch(() => undefined);
   const result = await change();
   const after = before && (await readAccess(client).catch(() => undefined));
   if (!before || !after) {
     writeError('warning: cannot check who has lost access');
-    return result;
+    return { result, subjects: undefined };
   }
-  const losses = new AccessChange(before, after, Date.now()).losses();
+  const accessChange = new AccessChange(before, after, Date.now());
+  const losses = accessChange.losses();
   for (const loss of losses.slice(0, shownLosses)) writeError(escapeControls(`warning: access lost by ${loss}`));
   if (losses.length > shownLosses)
     writeError(`warning: ${counted(losses.length - shownLosses, 'more principal')} lost access`);
-  return result;
+  const access = accessChange.lostByUsers();
+  return { result, subjects: [...(access.users.length > 0 ? [{ access }] : []), ...removedRules(before, after)] };
+}
+
+function removedRules(before: AccessState, after: AccessState): RemainsSubject[] {
+  const removed = before.tokens.filter(({ rule }) => rule && !after.issuers.has(rule.issuer));
+  return removed.map(({ user, name }) => ({ token: { user, name } }));
 }
 
 /** Returns why a rule admits strangers, or may do so. */

@@ -67,6 +67,11 @@ export const Token = z
     grants,
     permissions: grants.describe('The effective permissions: what both the grants and the user allow now.'),
     expiresAtMs: time,
+    createdAtMs: time.optional(),
+    createdBy: z
+      .object({ user: z.string(), token: z.string() })
+      .optional()
+      .describe('The creator and the token that it used. Either can be empty. Recorded from feature level 22.'),
     expiring: z.boolean().describe('True if the token was in use shortly before its expiry.'),
     rule: WorkloadRule.optional().describe('Set for a workload rule. Without an expiry, it ends in the year 9999.'),
     derived: z.boolean().optional().describe('True if a workload got the token in exchange for a JWT.'),

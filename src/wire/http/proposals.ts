@@ -48,6 +48,7 @@ export const Proposal = z
     rejectedBy: z.string().optional().describe('The reviewer who closed a WITHDRAWN proposal by rejecting it.'),
     changes: z.array(ProposedChange).readonly(),
     author: z.string(),
+    token: z.string().optional().describe('The token or workload rule with which the author made the proposal.'),
     commit,
     comment: z.string(),
     proposedAtMs: time,

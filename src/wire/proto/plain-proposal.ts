@@ -33,6 +33,8 @@ export interface PlainProposal<Content> {
   readonly rejectedBy?: string | undefined;
   readonly changes: readonly PlainChange<Content>[];
   readonly author: string;
+  /** The token or workload rule with which the author made the proposal. */
+  readonly token?: string | undefined;
   readonly comment: string;
   /** The Git commit that the changes come from. */
   readonly commit?: string | undefined;
@@ -72,6 +74,7 @@ export function plainProposal<Content>(
       document: document ? contentOf(document) : undefined,
     })),
     author,
+    token: proposal.token || undefined,
     comment,
     commit: proposal.commit || undefined,
     proposedAtMs,

@@ -345,6 +345,14 @@ export const nativeOperations: readonly Operation[] = [
   changeAuth({ deleteUser: 'user-$n' }, addToken),
   rpc('AuthService/List', { kind: 'users' }),
   rpc('AuthService/WhoCan', { grant: 'key read app/a' }),
+  rpc('AuthService/ListRemains', {
+    subjects: [
+      { user: 'user-$n' },
+      { token: { user: 'user-$n', token: 'token-$n' } },
+      { access: { users: ['user-$n'], grants: ['config read ns'] } },
+      { namespace: 'ns' },
+    ],
+  }),
   rpc('AuditService/List', { what: 'ns*', limit: 5 }),
   rpc('ClusterService/Status'),
   rpc('ClusterService/DeleteInvalidRecord', { key: '/quorate/registry/default/native-$n/one' }, ofInstance),

@@ -80,7 +80,10 @@ describe('removing a namespace', () => {
 
     const terminal = Object.assign(new FakeTerminal(), { interactive: true, typed: ['y'] });
     expect((await site.quorate(remove, {}, terminal)).output).toBe(`removed ${contents}\n`);
-    expect(terminal.questions).toEqual([expect.stringContaining(`Permanently remove ${contents}?`)]);
+    expect(terminal.questions).toEqual([
+      expect.stringContaining(`Permanently remove ${contents}?`),
+      'End 1 item now? [y/N] ',
+    ]);
     expect(storedKeys()).toEqual(before);
     expect(await services()).toEqual(['pr-10']);
     expect(await site.client.quotas.list()).toEqual([]);

@@ -118,7 +118,7 @@ const bugs: readonly Mutant[] = [
     edits: [
       {
         file: 'src/core/machine/auth/user-changes.ts',
-        find: '{ ...user, password: passwordOf(auth, passwordHash) }',
+        find: '{ ...user, password: passwordOf(parts, passwordHash) }',
         replace: "{ ...user, password: { id: user.password?.id ?? auth.newPrincipal(), hash: passwordHash ?? '' } }",
       },
     ],

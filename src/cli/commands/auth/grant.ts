@@ -4,6 +4,7 @@ import { callCommand } from '../../../terminal/call.js';
 import { withClient } from '../../../terminal/session.js';
 import type { Terminal } from '../../../terminal/terminal.js';
 import { authName, grantOf, lines } from '../../auth/names.js';
+import { type KeepOptions, keepOption, printWithRemains } from '../../remains/take-away.js';
 
 export function grantCommand(terminal: Terminal): Command {
   return callCommand('grant', 'grant a permission to a role')
@@ -41,6 +42,7 @@ export function revokeCommand(terminal: Terminal): Command {
   return callCommand('revoke', 'revoke a permission from a role')
     .argument('<role>', 'name of the role', authName)
     .argument('<grant...>', 'the permission: KIND, or KIND VERB NAME')
+    .addOption(keepOption())
     .addHelpText(
       'after',
       `
@@ -49,12 +51,12 @@ Specify the grant exactly as "quorate role show" prints it. You cannot revoke pa
 Example:
   quorate revoke web config write 'prod/web/*'`,
     )
-    .action((role: string, words: string[], _options: object, command: Command) =>
+    .action((role: string, words: string[], { yes }: KeepOptions, command: Command) =>
       withClient(command, terminal, async (session) => {
-        const { client, printResult } = session;
         const grant = grantOf(words);
-        await reportingLosses(session, () => client.auth.revoke(role, grant));
-        printResult({ role, grant }, lines(`role ${role}: revoked ${grant}`));
+        const { subjects } = await reportingLosses(session, () => session.client.auth.revoke(role, grant));
+        const text = lines(`role ${role}: revoked ${grant}`);
+        await printWithRemains(session, terminal, { subjects, result: { role, grant }, text, yes });
       }),
     );
 }

@@ -6,6 +6,7 @@ import { escapeControls } from '../../../terminal/output/table.js';
 import { withClient } from '../../../terminal/session.js';
 import type { Terminal } from '../../../terminal/terminal.js';
 import { authName, lines, repeated, roleTable } from '../../auth/names.js';
+import { type KeepOptions, keepOption, printWithRemains } from '../../remains/take-away.js';
 
 /** `quorate role …` */
 export function roleCommands(terminal: Terminal): Command {
@@ -74,17 +75,18 @@ Example:
 function deleteCommand(terminal: Terminal): Command {
   return callCommand('delete', 'delete a role and remove it from all users')
     .argument('<role>', 'name of the role', authName)
+    .addOption(keepOption())
     .addHelpText(
       'after',
       `
 Example:
   quorate role delete web`,
     )
-    .action((role: string, _options: object, command: Command) =>
+    .action((role: string, { yes }: KeepOptions, command: Command) =>
       withClient(command, terminal, async (session) => {
-        const { client, printResult } = session;
-        await reportingLosses(session, () => client.auth.deleteRole(role));
-        printResult({ role }, lines(`role ${role}: deleted`));
+        const { subjects } = await reportingLosses(session, () => session.client.auth.deleteRole(role));
+        const text = lines(`role ${role}: deleted`);
+        await printWithRemains(session, terminal, { subjects, result: { role }, text, yes });
       }),
     );
 }

@@ -14,6 +14,7 @@ import { duration, filePath, pair } from '../../../terminal/parse.js';
 import { type Session, withClient } from '../../../terminal/session.js';
 import type { Terminal } from '../../../terminal/terminal.js';
 import { authName, checkTokenName, lines, permissionsText, repeated, ruleText } from '../../auth/names.js';
+import { type KeepOptions, keepOption, takeAway } from '../../remains/take-away.js';
 
 interface CreateOptions {
   readonly for?: string;
@@ -74,7 +75,7 @@ Examples:
           throw new CommandError(`${out} is not a regular file; omit --out to print the token`, CommandExit.USAGE);
         const user = await ownerOf(client, options.for);
         if (issuer !== undefined && claims) {
-          const rule = await reportingLosses(session, () =>
+          const { result: rule } = await reportingLosses(session, () =>
             client.auth.createRule(name, { issuer, claims }, { user, grants, ttlMs, secrets }),
           );
           await warnAboutStrangers(session, [rule]);
@@ -119,11 +120,13 @@ Example:
         if (hasRules) await warnAboutStrangers(session, tokens);
         printResult({ tokens }, () =>
           table(
-            ['USER', 'TOKEN', 'EXPIRES (UTC)', ...(hasRules ? ['ACCEPTS'] : []), 'PERMISSIONS'],
+            ['USER', 'TOKEN', 'EXPIRES (UTC)', 'CREATED (UTC)', 'BY', ...(hasRules ? ['ACCEPTS'] : []), 'PERMISSIONS'],
             tokens.map((token) => [
               visibleName(token.user),
               visibleName(token.name),
               expiryText(token),
+              token.createdAt && time(token.createdAt.getTime()),
+              creatorText(token),
               ...(hasRules ? [token.rule ? ruleText(token.rule) : 'its secret'] : []),
               permissionsText(token),
             ]),
@@ -143,6 +146,11 @@ async function warnAboutStrangers({ client, writeError }: Session, tokens: reado
   }
 }
 
+function creatorText({ createdBy }: TokenInfo): string | undefined {
+  if (!createdBy?.user) return createdBy && '(anonymous)';
+  return visibleName(createdBy.user) + (createdBy.token ? ` (token ${visibleName(createdBy.token)})` : '');
+}
+
 function expiryText({ expiresAt, expiring }: TokenInfo): string {
   if (expiresAt.getTime() === NEVER_MS) return 'never';
   const at = time(expiresAt.getTime());
@@ -151,27 +159,32 @@ function expiryText({ expiresAt, expiring }: TokenInfo): string {
 }
 
 function revokeCommand(terminal: Terminal): Command {
-  return callCommand('revoke', 'revoke a token')
+  return callCommand('revoke', 'revoke a token, and list what it leaves behind')
     .argument('<name>', 'name of the token', authName)
     .option('--for <user>', 'user who owns the token (default: the current user)', authName)
+    .addOption(keepOption())
     .addHelpText(
       'after',
       `
 Example:
   quorate token revoke deploy --for ci`,
     )
-    .action((name: string, options: { for?: string }, command: Command) =>
-      withClient(command, terminal, async ({ client, printResult }) => {
+    .action((name: string, options: KeepOptions & { for?: string }, command: Command) =>
+      withClient(command, terminal, async (session) => {
+        const { client } = session;
         checkTokenName(name);
         const user = await ownerOf(client, options.for);
         // Listed now, because the caller may be about to revoke the token that it is using.
         const namesakes = options.for === undefined ? await namesakeNotes(client, user, name) : [];
-        try {
-          await client.auth.revokeToken(name, { user });
-          printResult({ user, name }, lines(`token ${visibleName(name)} of ${visibleName(user)}: revoked`));
-        } finally {
+        const revoked = client.auth.revokeToken(name, { user }).finally(() => {
           for (const note of namesakes) terminal.writeError(note);
-        }
+        });
+        await takeAway(session, terminal, revoked, {
+          subjects: [{ token: { user, name } }],
+          result: { user, name },
+          text: lines(`token ${visibleName(name)} of ${visibleName(user)}: revoked`),
+          yes: options.yes,
+        });
       }),
     );
 }

@@ -2,12 +2,14 @@ import { type Command, Option } from 'commander';
 import { visibleName } from '../../../base/text/visible-name.js';
 import { reportingLosses } from '../../../terminal/auth/access.js';
 import { type NewPasswordOptions, newPassword, newPasswordOption } from '../../../terminal/auth/prompts.js';
-import { callCommand } from '../../../terminal/call.js';
+import { callCommand, callSettings } from '../../../terminal/call.js';
+import { connect } from '../../../terminal/connect/connect.js';
 import { CommandError, CommandExit } from '../../../terminal/exit-codes.js';
 import { table } from '../../../terminal/output/table.js';
 import { withClient } from '../../../terminal/session.js';
 import type { Terminal } from '../../../terminal/terminal.js';
 import { authName, checkLoginName, lines, repeated } from '../../auth/names.js';
+import { type KeepOptions, keepOption, printWithRemains, takeAway } from '../../remains/take-away.js';
 
 interface PasswordOptions extends NewPasswordOptions {
   /** False if --no-password was given. */
@@ -84,22 +86,31 @@ function passwdCommand(terminal: Terminal): Command {
     .argument('[name]', 'name of the user (default: the current user)', authName)
     .addOption(newPasswordOption())
     .addOption(noPasswordOption())
+    .addOption(keepOption())
     .addHelpText(
       'after',
       `
+Tokens and other records that were made with the old password are kept, and listed.
+
 Examples:
   quorate user passwd --user ann
   quorate user passwd ann --user root --new-password-file ann.password`,
     )
-    .action((name: string | undefined, options: PasswordOptions, command: Command) =>
-      withClient(command, terminal, async ({ client, printResult }) => {
+    .action((name: string | undefined, options: PasswordOptions & KeepOptions, command: Command) =>
+      withClient(command, terminal, async (session) => {
+        const { client } = session;
         const user = name ?? (await client.auth.whoAmI()).user;
         if (user === undefined) throw new CommandError('specify a user name, or log in with --user', CommandExit.USAGE);
-        await client.auth.setPassword(await passwordOf(user, options, terminal), { user });
-        printResult(
-          { user, hasPassword: options.password },
-          lines(`user ${user}: has ${options.password ? 'a new' : 'no'} password`),
-        );
+        const password = await passwordOf(user, options, terminal);
+        await client.auth.setPassword(password, { user });
+        const { endpoints, tls, timeoutMs } = callSettings(command, terminal);
+        await printWithRemains(session, terminal, {
+          subjects: [{ password: user }],
+          result: { user, hasPassword: options.password },
+          text: lines(`user ${user}: has ${options.password ? 'a new' : 'no'} password`),
+          yes: options.yes,
+          reconnect: password ? () => connect({ endpoints, tls, timeoutMs, user, password }) : undefined,
+        });
       }),
     );
 }
@@ -149,19 +160,24 @@ Example:
 }
 
 function deleteCommand(terminal: Terminal): Command {
-  return callCommand('delete', 'delete a user and its tokens')
+  return callCommand('delete', 'delete a user and its tokens, and list what it leaves behind')
     .argument('<name>', 'name of the user', authName)
+    .addOption(keepOption())
     .addHelpText(
       'after',
       `
 Example:
   quorate user delete ann`,
     )
-    .action((user: string, _options: object, command: Command) =>
-      withClient(command, terminal, async ({ client, printResult }) => {
-        await client.auth.deleteUser(user);
-        printResult({ user }, lines(`user ${user}: deleted`));
-      }),
+    .action((user: string, { yes }: KeepOptions, command: Command) =>
+      withClient(command, terminal, (session) =>
+        takeAway(session, terminal, session.client.auth.deleteUser(user), {
+          subjects: [{ user }],
+          result: { user },
+          text: lines(`user ${user}: deleted`),
+          yes,
+        }),
+      ),
     );
 }
 
@@ -187,17 +203,18 @@ function revokeCommand(terminal: Terminal): Command {
   return callCommand('revoke', 'remove a role from a user')
     .argument('<name>', 'name of the user', authName)
     .argument('<role>', 'name of the role', authName)
+    .addOption(keepOption())
     .addHelpText(
       'after',
       `
 Example:
   quorate user revoke ann web`,
     )
-    .action((user: string, role: string, _options: object, command: Command) =>
+    .action((user: string, role: string, { yes }: KeepOptions, command: Command) =>
       withClient(command, terminal, async (session) => {
-        const { client, printResult } = session;
-        await reportingLosses(session, () => client.auth.revokeRole(user, role));
-        printResult({ user, role }, lines(`user ${user}: no longer has the role ${role}`));
+        const { subjects } = await reportingLosses(session, () => session.client.auth.revokeRole(user, role));
+        const text = lines(`user ${user}: no longer has the role ${role}`);
+        await printWithRemains(session, terminal, { subjects, result: { user, role }, text, yes });
       }),
     );
 }

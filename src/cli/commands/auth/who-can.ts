@@ -2,7 +2,7 @@ import type { Command } from 'commander';
 import { visibleName } from '../../../base/text/visible-name.js';
 import type { Allowed } from '../../../client/index.js';
 import { callCommand } from '../../../terminal/call.js';
-import { table } from '../../../terminal/output/table.js';
+import { counted, escapeControls, table } from '../../../terminal/output/table.js';
 import { withClient } from '../../../terminal/session.js';
 import type { Terminal } from '../../../terminal/terminal.js';
 import { authDisabledText, grantOf } from '../../auth/names.js';
@@ -39,7 +39,7 @@ Examples:
     );
 }
 
-function allowedText({ enabled, anonymous, dns, users }: Allowed): string {
+function allowedText({ enabled, anonymous, dns, users, indirectReaders = [] }: Allowed): string {
   const rows = users.map(({ name, roles, tokens }) =>
     [[name], roles, tokens].map((names) => names.map(visibleName).join(', ')),
   );
@@ -48,5 +48,15 @@ function allowedText({ enabled, anonymous, dns, users }: Allowed): string {
     ...(anonymous ? ['anyone, even without authentication (role anonymous)'] : []),
     ...(dns ? ['anyone who queries DNS (role dns)'] : []),
     rows.length > 0 ? table(['USER', 'ROLES', 'TOKENS'], rows) : 'no users',
+    ...indirectText(indirectReaders),
   ].join('\n');
+}
+
+function indirectText(readers: NonNullable<Allowed['indirectReaders']>): string[] {
+  return readers.map(({ user, documents, more }) => {
+    const others = more > 0 ? [counted(more, documents.length > 0 ? 'more document' : 'document')] : [];
+    return escapeControls(
+      `${visibleName(user) || 'anyone'} gets the values as a layer of: ${[...documents, ...others].join(', ')}`,
+    );
+  });
 }

@@ -44,7 +44,8 @@ export function namespaceCommand(terminal: Terminal): Command {
 Only administrators can change the settings. Existing documents are not affected.
 
 A removal also requires an administrator, and cannot be undone. It is rejected while the namespace has instances,
-consumers, an open release, a freeze, or layers that other namespaces use.
+consumers, an open release, a freeze, or layers that other namespaces use. It lists what remains, such as the
+grants and webhooks that name the namespace; with --yes, it ends none of them.
 
 Examples:
   quorate config namespace staging --check-syntax
@@ -54,7 +55,8 @@ Examples:
   quorate config namespace pr-123 --remove`,
     )
     .action((namespace: string, { remove, dryRun, yes, ...options }: Options, self: Command) => {
-      if (remove) return withClient(self, terminal, (session) => removeNamespace(session, namespace, { dryRun, yes }));
+      if (remove)
+        return withClient(self, terminal, (session) => removeNamespace(session, terminal, namespace, { dryRun, yes }));
       if (dryRun || yes) throw new CommandError('--dry-run and --yes apply only to --remove', CommandExit.USAGE);
       return withClient(self, terminal, async ({ client: { config }, printResult }) => {
         const settings = await (hasOwnOptions(options)

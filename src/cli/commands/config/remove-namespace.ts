@@ -3,6 +3,9 @@ import { confirmed } from '../../../terminal/auth/prompts.js';
 import { CommandError, CommandExit } from '../../../terminal/exit-codes.js';
 import { counted } from '../../../terminal/output/table.js';
 import type { Session } from '../../../terminal/session.js';
+import type { Terminal } from '../../../terminal/terminal.js';
+import { fetchRemains } from '../../remains/list.js';
+import { printRemains, printWithRemains } from '../../remains/take-away.js';
 
 export interface RemovalOptions {
   readonly dryRun?: boolean;
@@ -10,21 +13,29 @@ export interface RemovalOptions {
 }
 
 /** Runs `config namespace --remove`. */
-export async function removeNamespace(session: Session, namespace: string, options: RemovalOptions): Promise<void> {
+export async function removeNamespace(
+  session: Session,
+  terminal: Terminal,
+  namespace: string,
+  options: RemovalOptions,
+): Promise<void> {
   const { dryRun = false, yes } = options;
   const remove = (dryRun: boolean) => session.client.config.removeNamespace(namespace, { dryRun });
+  const subjects = [{ namespace }];
   if (!dryRun && !yes) {
     const found = await remove(true);
     const subject = describe(namespace, found);
+    if (found.exists) printRemains(session, await fetchRemains(session, subjects), true);
     if (found.exists && !(await confirmed(`Permanently remove ${subject}?`, session)))
       throw new CommandError(`this would permanently remove ${subject}: confirm with --yes`, CommandExit.USAGE);
   }
   const contents = await remove(dryRun);
-  session.printResult({ namespace, ...contents, dryRun }, () =>
+  const text = () =>
     contents.exists
       ? `${dryRun ? 'would remove' : 'removed'} ${describe(namespace, contents)}`
-      : `nothing is stored for namespace ${namespace}`,
-  );
+      : `nothing is stored for namespace ${namespace}`;
+  const result = { namespace, ...contents, dryRun };
+  await printWithRemains(session, terminal, { subjects, result, text, yes, isPreview: dryRun });
 }
 
 function describe(namespace: string, contents: NamespaceContents): string {

@@ -1,4 +1,5 @@
 /** The commands that add, change and remove an issuer. */
+
 import { readFileSync } from 'node:fs';
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import { errorMessage } from '../../../base/thrown.js';
@@ -10,6 +11,7 @@ import { escapeControls } from '../../../terminal/output/table.js';
 import { duration, filePath, list } from '../../../terminal/parse.js';
 import { withClient } from '../../../terminal/session.js';
 import type { Terminal } from '../../../terminal/terminal.js';
+import { type KeepOptions, keepOption, printWithRemains } from '../../remains/take-away.js';
 import { issuerCommand } from './issuer-command.js';
 import { detailsText } from './list.js';
 
@@ -90,13 +92,21 @@ Examples:
       if (Object.keys(change).length === 0 && !editsMap)
         throw usage('no setting was specified, such as --audience or --add-map');
       await withClient(self, terminal, async (session) => {
-        const { client, printResult } = session;
+        const { client } = session;
         const groupMap = editsMap
           ? edited(change.groupMap ?? (await client.issuers.get(name)).groupMap, options)
           : change.groupMap;
-        const updated = await reportingLosses(session, () => client.issuers.update(name, { ...change, groupMap }));
+        const { result: updated, subjects } = await reportingLosses(session, () =>
+          client.issuers.update(name, { ...change, groupMap }),
+        );
         const issuer = await withKeys(updated, client, terminal);
-        printResult(issuer, () => detailsText(issuer));
+        // Most changes of an issuer take nothing away, so this command does not prompt.
+        await printWithRemains(session, terminal, {
+          subjects,
+          result: issuer,
+          text: () => detailsText(issuer),
+          yes: true,
+        });
       });
     });
 }
@@ -107,13 +117,15 @@ Everyone who authenticated through the issuer loses access at once.
 
 Examples:
   quorate issuer remove k8s`;
-  return issuerCommand('remove', 'remove an issuer, its rules and its users', help).action(
-    (name: string, _options: object, self: Command) =>
+  return issuerCommand('remove', 'remove an issuer, its rules and its users', help)
+    .addOption(keepOption())
+    .action((name: string, { yes }: KeepOptions, self: Command) =>
       withClient(self, terminal, async (session) => {
-        await reportingLosses(session, () => session.client.issuers.delete(name));
-        session.printResult({ name }, () => `removed issuer ${name}`);
+        const { subjects } = await reportingLosses(session, () => session.client.issuers.delete(name));
+        const text = () => `removed issuer ${name}`;
+        await printWithRemains(session, terminal, { subjects, result: { name }, text, yes });
       }),
-  );
+    );
 }
 
 function withSettings(command: Command): Command {

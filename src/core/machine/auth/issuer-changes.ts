@@ -1,12 +1,14 @@
 /** Changes to issuers. A rejected change has no effect. */
 
 import { limits } from '../../../base/limits.js';
+import { joinAuthorship } from '../../model/authorship.js';
 import { discoversKeys, type Issuer, type IssuerSettings, type PublicKey } from '../../model/issuer.js';
 import { type Message, message } from '../../model/messages/message.js';
 import { shown } from '../../model/validate.js';
 import { failure } from '../failure.js';
 import type { Parts } from '../parts.js';
 import type { ErrorResult } from '../types.js';
+import { authorshipOf, madeByCaller } from './authorship.js';
 import { deleteToken } from './derived-tokens.js';
 import { issuerNotFound, roleNotFound, tooMany } from './errors.js';
 import { followIssuer, usersOfIssuer } from './sso-users.js';
@@ -33,20 +35,23 @@ export interface FetchedKeys {
   readonly keys: readonly PublicKey[];
 }
 
-export function addIssuer(auth: AuthTable, { issuer: name, url, settings }: NewIssuer): ErrorResult | undefined {
+export function addIssuer(parts: Parts, { issuer: name, url, settings }: NewIssuer): ErrorResult | undefined {
+  const { auth } = parts;
   if (auth.issuers.get(name)) return failure('ISSUER_EXISTS', message('issuerExists', shown(name)), { name });
   if (auth.issuers.size >= limits.issuers) return tooMany('Issuers', limits.issuers);
   const error = checkSettings(auth, settings);
   if (error) return error;
-  store(auth, { id: auth.newPrincipal(), name, url, ...settings, fetchedKeys: [] });
+  store(auth, { id: auth.newPrincipal(), name, url, ...settings, fetchedKeys: [], ...madeByCaller(parts) });
   return undefined;
 }
 
-export function updateIssuer(auth: AuthTable, { issuer: name, url, settings }: IssuerUpdate): ErrorResult | undefined {
+export function updateIssuer(parts: Parts, { issuer: name, url, settings }: IssuerUpdate): ErrorResult | undefined {
+  const { auth } = parts;
   const before = auth.issuers.get(name);
   if (!before) return issuerNotFound(name);
   if (url !== undefined && url !== before.url) return invalid('url', message('issuerUrlFixed'));
-  const after = { ...before, ...settings };
+  const editor = authorshipOf(parts);
+  const after = { ...before, ...settings, ...(editor && { madeBy: joinAuthorship(editor, before.madeBy) }) };
   const error = checkSettings(auth, after);
   if (error) return error;
   // Keys from the previous source must not stay trusted, because the new source may never replace them.

@@ -11,11 +11,12 @@ import { shown } from '../../model/validate.js';
 import { failure } from '../failure.js';
 import type { Parts } from '../parts.js';
 import type { ErrorResult } from '../types.js';
+import { madeByCaller } from './authorship.js';
 import { deleteToken, followRule } from './derived-tokens.js';
 import { issuerNotFound, ssoHasNoCredentials, tooMany, tooManyGrants, userNotFound } from './errors.js';
 import type { AuthTable } from './table.js';
 
-export interface NewToken extends Omit<Token, 'id' | 'createdAtMs' | 'isExpiring' | 'derived'> {
+export interface NewToken extends Omit<Token, 'id' | 'createdAtMs' | 'madeBy' | 'isExpiring' | 'derived'> {
   /** Replaces the rule of the same name, if there is one. It keeps its principal, so its streams stay open. */
   readonly replaces?: true | undefined;
   /** Also lets the token read secrets, among the documents that its grants cover. */
@@ -24,7 +25,8 @@ export interface NewToken extends Omit<Token, 'id' | 'createdAtMs' | 'isExpiring
 export type TokenName = Pick<Token, 'user' | 'name'>;
 
 /** Adds a token or a rule, and deletes the expired tokens that are no longer needed. */
-export function addToken({ auth, wallMs, level }: Parts, token: NewToken): ErrorResult | undefined {
+export function addToken(parts: Parts, token: NewToken): ErrorResult | undefined {
+  const { auth, wallMs, level } = parts;
   const { user, name, sha256, expiresAtMs, rule } = token;
   const owner = auth.users.get(user);
   if (!owner) return userNotFound(user);
@@ -56,7 +58,7 @@ export function addToken({ auth, wallMs, level }: Parts, token: NewToken): Error
   if (error) return error;
   const kept = new Set(level >= since.expiredCredentials ? stillNamed(expired, token, wallMs) : []);
   for (const each of expired) if (!kept.has(each)) auth.tokens.delete(each.sha256);
-  const created = level >= since.tokenExpiry && { createdAtMs: wallMs };
+  const created = level >= since.tokenExpiry && { createdAtMs: wallMs, ...madeByCaller(parts) };
   const added = { id: replaced?.id ?? auth.newPrincipal(), user, name, sha256, grants, expiresAtMs, ...created, rule };
   auth.tokens.set(sha256, added);
   if (replaced) followRule(auth, replaced, added);

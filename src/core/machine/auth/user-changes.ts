@@ -1,10 +1,13 @@
 /** Changes to users, and enabling authentication. A rejected change has no effect. */
+
 import { limits } from '../../../base/limits.js';
 import { message } from '../../model/messages/message.js';
 import { ROOT_ROLE, ROOT_USER, type User } from '../../model/users.js';
 import { shown } from '../../model/validate.js';
 import { failure } from '../failure.js';
+import type { Parts } from '../parts.js';
 import type { ErrorResult } from '../types.js';
+import { madeByCaller } from './authorship.js';
 import { adminNeeded, roleNotFound, ssoHasMappedRoles, ssoHasNoCredentials, tooMany, userNotFound } from './errors.js';
 import type { AuthTable } from './table.js';
 
@@ -19,7 +22,8 @@ export interface UserRole {
   readonly role: string;
 }
 
-export function addUser(auth: AuthTable, change: NewUser, roles: readonly string[] = []): ErrorResult | undefined {
+export function addUser(parts: Parts, change: NewUser, roles: readonly string[] = []): ErrorResult | undefined {
+  const { auth } = parts;
   const { user: name, passwordHash } = change;
   if (auth.users.get(name)) return failure('USER_EXISTS', message('userExists', shown(name)), { user: name });
   if (auth.users.size >= limits.users) return tooMany('Users', limits.users);
@@ -27,7 +31,7 @@ export function addUser(auth: AuthTable, change: NewUser, roles: readonly string
   const missing = roles.find((role) => !isRole(auth, role));
   if (missing !== undefined) return roleNotFound(missing);
   const id = auth.newPrincipal();
-  auth.users.set(name, { id, name, roles: [...new Set(roles)].sort(), password: passwordOf(auth, passwordHash) });
+  auth.users.set(name, { id, name, roles: [...new Set(roles)].sort(), password: passwordOf(parts, passwordHash) });
   return undefined;
 }
 
@@ -41,19 +45,22 @@ export function deleteUser(auth: AuthTable, name: string): ErrorResult | undefin
   return undefined;
 }
 
-export function setPassword(auth: AuthTable, { user: name, passwordHash }: NewUser): ErrorResult | undefined {
+export function setPassword(parts: Parts, { user: name, passwordHash }: NewUser): ErrorResult | undefined {
+  const { auth } = parts;
   const user = auth.users.get(name);
   if (!user) return userNotFound(name);
   if (user.sso) return ssoHasNoCredentials(name);
-  auth.users.set(name, { ...user, password: passwordOf(auth, passwordHash) });
+  auth.users.set(name, { ...user, password: passwordOf(parts, passwordHash) });
   return undefined;
 }
 
-export function setSaslPassword(auth: AuthTable, name: string, encrypted: string | undefined): ErrorResult | undefined {
+export function setSaslPassword(parts: Parts, name: string, encrypted: string | undefined): ErrorResult | undefined {
+  const { auth } = parts;
   const user = auth.users.get(name);
   if (!user) return userNotFound(name);
   if (user.sso) return ssoHasNoCredentials(name);
-  auth.users.set(name, { ...user, sasl: encrypted === undefined ? undefined : { id: auth.newPrincipal(), encrypted } });
+  const sasl = encrypted === undefined ? undefined : { id: auth.newPrincipal(), encrypted, ...madeByCaller(parts) };
+  auth.users.set(name, { ...user, sasl });
   return undefined;
 }
 
@@ -93,9 +100,10 @@ export function revokeRole(auth: AuthTable, { user: name, role }: UserRole): Err
  * @param admin the user to create, or to give this password and the root role. If undefined, the user root must already
  * have the root role, as in etcd.
  */
-export function ensureAdmin(auth: AuthTable, admin: NewUser | undefined): ErrorResult | undefined {
-  if (admin && !auth.users.get(admin.user)) return addUser(auth, admin, [ROOT_ROLE]);
-  if (admin) return grantRole(auth, { user: admin.user, role: ROOT_ROLE }) ?? setPassword(auth, admin);
+export function ensureAdmin(parts: Parts, admin: NewUser | undefined): ErrorResult | undefined {
+  const { auth } = parts;
+  if (admin && !auth.users.get(admin.user)) return addUser(parts, admin, [ROOT_ROLE]);
+  if (admin) return grantRole(auth, { user: admin.user, role: ROOT_ROLE }) ?? setPassword(parts, admin);
   const root = auth.users.get(ROOT_USER);
   if (auth.enabled || root?.roles.includes(ROOT_ROLE)) return undefined;
   return failure('ADMIN_NEEDED', message('administratorRequired'), {
@@ -113,6 +121,6 @@ export function isRole(auth: AuthTable, name: string): boolean {
   return name === ROOT_ROLE || auth.roles.get(name) !== undefined;
 }
 
-function passwordOf(auth: AuthTable, hash: string | undefined): User['password'] {
-  return hash === undefined ? undefined : { id: auth.newPrincipal(), hash };
+function passwordOf(parts: Parts, hash: string | undefined): User['password'] {
+  return hash === undefined ? undefined : { id: parts.auth.newPrincipal(), hash, ...madeByCaller(parts) };
 }

@@ -195,7 +195,7 @@ function applyChange(parts: Parts, change: AuthChange): ErrorResult | undefined 
   const { auth, quotas, wallMs } = parts;
   switch (change.action) {
     case 'enable': {
-      const error = ensureAdmin(auth, change.admin);
+      const error = ensureAdmin(parts, change.admin);
       if (!error && !auth.enabled) auth.signingKey = change.signingKey;
       return error;
     }
@@ -209,11 +209,11 @@ function applyChange(parts: Parts, change: AuthChange): ErrorResult | undefined 
       // Disabling authentication keeps login sessions valid, so a retried request is still deduplicated under its user.
       return undefined;
     case 'addUser':
-      return addUser(auth, change, change.roles);
+      return addUser(parts, change, change.roles);
     case 'setPassword':
-      return setPassword(auth, change);
+      return setPassword(parts, change);
     case 'setSaslPassword':
-      return setSaslPassword(auth, change.user, change.encrypted);
+      return setSaslPassword(parts, change.user, change.encrypted);
     case 'setPerson':
       return setPerson(auth, change.user, change.person);
     case 'deleteUser': {
@@ -243,9 +243,9 @@ function applyChange(parts: Parts, change: AuthChange): ErrorResult | undefined 
     case 'deriveToken':
       return deriveToken(auth, change, wallMs);
     case 'addIssuer':
-      return addIssuer(auth, change);
+      return addIssuer(parts, change);
     case 'updateIssuer':
-      return updateIssuer(auth, change);
+      return updateIssuer(parts, change);
     case 'deleteIssuer':
       return deleteIssuer(parts, change.issuer);
     case 'setIssuerKeys':

@@ -1,9 +1,11 @@
 /** The command with which an administrator creates, changes or deletes a webhook. */
+
 import { since } from '../../../base/levels.js';
 import { isBotFormat } from '../../../base/webhooks.js';
 import { need } from '../../model/grant.js';
 import { message } from '../../model/messages/message.js';
 import type { Webhook, WebhookSettings } from '../../model/webhook.js';
+import { madeByCaller } from '../auth/authorship.js';
 import { PREVIOUS_WEBHOOK_SECRET_MS } from '../bounds.js';
 import type { ResourceState } from '../changes/resource-entries.js';
 import { failure, levelTooLow } from '../failure.js';
@@ -76,18 +78,20 @@ function applyChange(parts: Parts, command: ChangeWebhookCommand): ErrorResult |
   // A 410 applies to one URL. Its pause ends with a new URL, and is reported until then or until someone sets `paused`.
   const isPausedByReceiver = latest?.isGone && update.paused === undefined;
   const hasNewUrl = update.url !== undefined && update.url !== webhook.url;
-  webhooks.set(updated(webhook, isPausedByReceiver && hasNewUrl ? { ...update, paused: false } : update, wallMs));
+  const next = updated(webhook, isPausedByReceiver && hasNewUrl ? { ...update, paused: false } : update, wallMs);
+  webhooks.set(hasNewUrl ? { ...next, ...madeByCaller(parts) } : next);
   // A change acknowledges past problems. If the receiver still fails, the next attempts report that again.
   const remaining = isPausedByReceiver && !hasNewUrl ? latest : undefined;
   webhooks.backlogs.update(webhook.id, { failure: remaining, overflowedAtMs: undefined });
   return undefined;
 }
 
-function create({ webhooks, bounds, wallMs }: Parts, name: string, settings: WebhookSettings): ErrorResult | undefined {
+function create(parts: Parts, name: string, settings: WebhookSettings): ErrorResult | undefined {
+  const { webhooks, bounds, wallMs } = parts;
   if (webhooks.get(name)) return failure('WEBHOOK_EXISTS', message('webhookExists', name), { name });
   if (webhooks.all.length >= bounds.webhooks)
     return failure('TOO_MANY_WEBHOOKS', message('tooManyWebhooks', bounds.webhooks));
-  webhooks.create({ ...settings, name, version: 1, createdAtMs: wallMs });
+  webhooks.create({ ...settings, name, version: 1, createdAtMs: wallMs, ...madeByCaller(parts) });
   return undefined;
 }
 

@@ -15,6 +15,7 @@ import {
 } from '../../model/proposal.js';
 import type { Publication, VersionLabel } from '../../model/publication.js';
 import { isSecret } from '../../model/secret.js';
+import { madeByCaller } from '../auth/authorship.js';
 import { undoOfPublication } from '../changes/undo-rules.js';
 import { approvalsNeeded, isReady, signatureOf } from '../config/approvals.js';
 import {
@@ -217,6 +218,7 @@ function proposalOf(parts: Parts, command: ProposeCommand, superseded: Proposal 
       commit: command.commit,
     }),
     ...(parts.level >= since.fullTimeline && { partOf: groupIn(command.context) }),
+    ...madeByCaller(parts),
   };
 }
 

@@ -4,6 +4,7 @@ import { since } from '../../../base/levels.js';
 import { type Publication, requiredPermissions, type VersionLabel } from '../../model/publication.js';
 import { RELEASE_ROOT } from '../../model/releases/release.js';
 import type { ReleasePlan } from '../../model/releases/rollout.js';
+import { authorshipOf } from '../auth/authorship.js';
 import { undoOfPublication } from '../changes/undo-rules.js';
 import { attributeToCaller } from '../config/attribution.js';
 import { checkPublication, growthOfPublication } from '../config/publication.js';
@@ -36,7 +37,7 @@ export const releaseBegin: CommandType<'releaseBegin', ReleaseBeginCommand> = {
   apply(parts, command) {
     const error = checkRelease(parts, command) ?? checkPublicationQuota(parts, command, command.plan);
     if (error !== undefined) return error;
-    const versions = beginRelease(parts, command, attributeToCaller(parts, command), command.plan);
+    const versions = beginRelease(parts, command, attributeToCaller(parts, command), command.plan, authorshipOf(parts));
     parts.keys.commit();
     return { kind: 'configPublish', versions };
   },

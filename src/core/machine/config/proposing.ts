@@ -108,7 +108,9 @@ export function publishProposal(parts: Parts, proposal: Proposal, publication: P
   // The caller is the last approver or the leader's timer, but the change is the proposer's.
   const label = attributeTo(proposerOf(proposal), parts, { ...stated, commit: proposal.commit });
   const changes = parts.proposals.remergesLayers ? proposedChanges(parts, publication) : proposal.changes;
-  const versions = plan ? beginRelease(parts, publication, label, plan) : writePublication(parts, publication, label);
+  const versions = plan
+    ? beginRelease(parts, publication, label, plan, proposal.madeBy)
+    : writePublication(parts, publication, label);
   parts.proposals.write({
     ...proposal,
     changes: changes.map((change, i) => ({ ...change, version: versions[i] ?? 0 })),

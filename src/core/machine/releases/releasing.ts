@@ -3,6 +3,7 @@
 import { present } from '../../../base/assert.js';
 import { since } from '../../../base/levels.js';
 import { limits } from '../../../base/limits.js';
+import type { Authorship } from '../../model/authorship.js';
 import { message } from '../../model/messages/message.js';
 import type { ConfigChange, Publication } from '../../model/publication.js';
 import type { ReleasedVersion } from '../../model/releases/release.js';
@@ -50,7 +51,13 @@ function tooMany(namespace: string, max: number): ErrorResult {
  * Writes a validated publication as a release. The open revision becomes the release's id.
  * @returns the new version of each changed document
  */
-export function beginRelease(parts: Parts, publication: Publication, label: Attribution, plan: ReleasePlan): number[] {
+export function beginRelease(
+  parts: Parts,
+  publication: Publication,
+  label: Attribution,
+  plan: ReleasePlan,
+  madeBy: Authorship | undefined,
+): number[] {
   abortReplaced(parts, publication, label);
   const id = parts.keys.revision + 1;
   const versions = publication.changes.map((change) => addReleased(parts, change, label, id));
@@ -73,6 +80,8 @@ export function beginRelease(parts: Parts, publication: Publication, label: Attr
     movedBy: label.author,
     byGuard: false,
     why: '',
+    // It precedes the fields that can be undefined, which a member that has loaded the record would add after it.
+    ...(madeBy && { madeBy }),
     user: label.user,
     commit: label.commit,
     movedByUser: label.user,

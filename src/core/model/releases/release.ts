@@ -7,6 +7,7 @@
 import { decodeJson } from '../../../base/bytes.js';
 import type { SideEffect } from '../../../base/documents/side-effects.js';
 import type { Key } from '../../../base/ids.js';
+import type { Authorship } from '../authorship.js';
 import { bakeOnlyLabel, consumerName } from '../consumer.js';
 import { keyOfExpression, type Metadata, metadataFilter } from '../expression.js';
 
@@ -148,6 +149,8 @@ export interface Release {
   readonly user?: string | undefined;
   readonly movedByUser?: string | undefined;
   readonly commit?: string | undefined;
+  /** The credentials that started or proposed the release. Absent below feature level 22. */
+  readonly madeBy?: Authorship;
 }
 
 export function releasePrefix(namespace: string): Key {

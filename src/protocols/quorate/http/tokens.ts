@@ -45,8 +45,11 @@ export const tokenRoutes = {
   ),
 } satisfies Partial<RouteHandlers>;
 
-function tokenJson({ user, name, grants, permissions, expiresAtMs, expiring, rule, derived }: AuthToken): Token {
+function tokenJson(token: AuthToken): Token {
+  const { user, name, grants, permissions, expiresAtMs, expiring, rule, derived, createdAtMs, createdBy } = token;
   const origin = {
+    createdAtMs: createdAtMs || undefined,
+    createdBy: createdBy ? { user: createdBy.user, token: createdBy.token } : undefined,
     rule: rule ? { issuer: rule.issuer, claims: rule.claims } : undefined,
     derived: derived || undefined,
   };

@@ -224,6 +224,7 @@ export const nativeRows: readonly Row[] = [
   grpc(auditService.list, ['audit'], {}),
   grpc(auditService.verify, ['audit'], {}),
   grpc(authService.whoCan, ['audit'], { grant: 'admin' }),
+  grpc(authService.listRemains, ['admin'], { subjects: [{ namespace: 'prod' }] }),
   grpc(authService.listAnonymousCallers, ['audit'], {}),
 
   ...['GET', 'HEAD'].flatMap((method) => [

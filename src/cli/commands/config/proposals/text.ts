@@ -20,6 +20,7 @@ export function proposalText(proposal: Proposal): string {
   const facts = {
     documents: documentsText(proposal),
     by: proposal.authors.join(', ') || proposal.author,
+    token: proposal.token,
     comment: proposal.comment,
     commit: proposal.commit,
     at: atMs && describeInstant(atMs, Date.now()),

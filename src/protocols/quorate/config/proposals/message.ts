@@ -37,6 +37,7 @@ export function proposalMessage(call: Access, proposal: Proposal, detail: Detail
     revision: proposal.publishedAt,
     commit: proposal.commit,
     rejectedBy: proposal.rejectedBy,
+    token: proposal.madeBy?.[0]?.token,
   };
 }
 
