@@ -86,7 +86,7 @@ export async function assemble(context: MemberContext): Promise<ComponentRunner>
     heapBytes,
     perAddress: settings.limits.connectionsPerAddress,
   });
-  const { replica, transport } = await openReplica(context, connections);
+  const { replica, transport } = await openReplica(context, connections, (): boolean => checks.isReady());
   const restoreWallClock = useWallClock(() => replica.wallMs());
   const audit = new Audit(replica, log, {
     ...settings.audit,
@@ -160,6 +160,7 @@ function tickMsOf({ raft }: Settings): number {
 async function openReplica(
   context: MemberContext,
   connections: Connections,
+  isReadyForWork: () => boolean,
 ): Promise<{ readonly replica: MemberReplica; readonly transport: GrpcTransport }> {
   const { settings, self, log, fail } = context;
   const { identity, bootstraps, members, store, stored } = context.start;
@@ -217,6 +218,7 @@ async function openReplica(
       maxBackoffMs: settings.members.some((each) => each.xdsAddress) || self.xdsAddress ? limits.xdsBackoffMs : 0,
     },
     comparesClocks: true,
+    isReadyForWork,
     bounds: boundsFor(heapBytes),
     random: Math.random,
     scheduler: { ...clock, defer: setImmediate, afterResponses: process.nextTick },

@@ -78,7 +78,7 @@ export function createComponents(options: ReplicaOptions, loaded: StateMachine) 
   const faults = createFaults(options, alarms);
   // Request callbacks run inside the loop, where an exception would stop the member.
   const callbacks = faults.boundary('requests');
-  const isCurrent = (): boolean => catchUp.isCurrent;
+  const takesWork = (): boolean => options.isReadyForWork?.() !== false && catchUp.isCurrent;
   const monitors = new Monitors(options, {
     consensus,
     persister,
@@ -88,7 +88,7 @@ export function createComponents(options: ReplicaOptions, loaded: StateMachine) 
     nameOf,
     reaches,
     machine,
-    isCurrent,
+    takesWork,
   });
   const { quota, diskSpace } = monitors;
   const overload = new Overload(memberId, options, peers, alarms);

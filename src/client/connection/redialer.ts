@@ -1,8 +1,8 @@
 /**
  * Makes a grpc-js client connect only for a call. After a failed attempt, grpc-js's `pick_first` redials until it succeeds
  * or has been idle for 30 minutes, so every client that had left a member would connect to it while it restarts. Only
- * closing the client stops that (with dial-guard.ts). A failed client therefore serves out the backoff, during which it fails calls at once,
- * and is then replaced by an idle one.
+ * closing the client stops that (with dial-guard.ts). A failed client therefore fails calls at once until its backoff
+ * ends, and is then replaced by an idle one.
  */
 import { type ChannelOptions, type Client, connectivityState, type InterceptingCall, status } from '@grpc/grpc-js';
 import { ExponentialDelay } from '../../base/async/backoff.js';

@@ -35,8 +35,8 @@ export interface Condition {
   readonly shortage: Shortage;
   /** True if the member is serving, has all its data, can write, and could reach a leader recently. */
   readonly isActive: boolean;
-  /** See Replica.isCurrent. Peers report it only while they are active. */
-  readonly isCurrent: boolean;
+  /** True if the member is current and ready to run health checks. Peers report this only while they are active. */
+  readonly takesWork: boolean;
   /** True if the member's disk is not completing writes (disk-stall.ts). */
   readonly isStalled: boolean;
 }
@@ -170,9 +170,9 @@ export class MemberReports {
   }
 }
 
-function encode({ disk, data, phase, shortage, isActive, isCurrent, isStalled }: Report): Uint8Array {
+function encode({ disk, data, phase, shortage, isActive, takesWork, isStalled }: Report): Uint8Array {
   // Older versions read only `active`, and must take over the health checks of a member that is not current.
-  const activity = { active: isActive && isCurrent, activeButBehind: isActive && !isCurrent };
+  const activity = { active: isActive && takesWork, activeButBehind: isActive && !takesWork };
   const condition = { phase: phases.indexOf(phase), shortage: shortages.indexOf(shortage), ...activity };
   const space = { ...disk, state: diskStates.indexOf(disk.state), largestUse: diskUses.indexOf(disk.use) };
   return DiskReport.encode({ ...space, ...condition, stalled: isStalled, ...data });
@@ -187,7 +187,7 @@ function decode(bytes: Uint8Array): Report {
     phase: phases[report.phase] ?? 'paused',
     shortage: shortages[report.shortage],
     isActive: report.active || report.activeButBehind,
-    isCurrent: report.active,
+    takesWork: report.active,
     isStalled: report.stalled,
   };
 }

@@ -26,7 +26,7 @@ interface Dependencies {
   nameOf(member: MemberId): string;
   reaches(member: MemberId): boolean;
   machine(): StateMachine;
-  isCurrent(): boolean;
+  takesWork(): boolean;
 }
 
 export class Monitors {
@@ -43,7 +43,7 @@ export class Monitors {
     private readonly deps: Dependencies,
   ) {
     const { log, maxBytes, quotaBytes } = options;
-    const { consensus, persister, peers, alarms, nameOf, reaches, machine, isCurrent } = deps;
+    const { consensus, persister, peers, alarms, nameOf, reaches, machine, takesWork } = deps;
     const self = options.identity.memberId;
     if (options.comparesClocks) this.clocks = new WallClocks(self, options, peers, alarms);
     this.quota = new Quota(self, { log, wall: () => this.wallMs(), maxBytes }, quotaBytes, alarms, nameOf);
@@ -67,7 +67,7 @@ export class Monitors {
       hasWrongClock: () => this.clocks?.isWrong === true,
       reaches,
       machine,
-      isCurrent,
+      takesWork,
     });
   }
 
@@ -114,7 +114,7 @@ export class Monitors {
   isActivePeer(peer: MemberId): boolean {
     if (this.isWithoutReports(peer)) return true;
     const condition = this.options.transport.statusOf(peer) && this.reports.conditionOf(peer);
-    return condition?.isActive === true && condition.isCurrent;
+    return condition?.isActive === true && condition.takesWork;
   }
 
   /** Returns true if a peer is active and not about to step aside. */

@@ -42,14 +42,14 @@ interface Parts {
   /** True if this member can send to the given one, which may be itself. */
   reaches(member: MemberId): boolean;
   machine(): StateMachine;
-  isCurrent(): boolean;
+  takesWork(): boolean;
 }
 
 export class StepAside implements Condition {
   phase: Phase = 'serving';
   shortage: Shortage;
   isActive = true;
-  isCurrent = false;
+  takesWork = false;
   isStalled = false;
   private readonly electionMs: number;
   private leaderSeenAt: number | undefined;
@@ -65,15 +65,15 @@ export class StepAside implements Condition {
   }
 
   get report(): Report {
-    const { phase, shortage, isActive, isCurrent, isStalled } = this;
+    const { phase, shortage, isActive, takesWork, isStalled } = this;
     const disk = this.parts.disk() ?? unmeasured;
-    return { phase, shortage, isActive, isCurrent, isStalled, disk, data: sizeOf(this.parts.machine()) };
+    return { phase, shortage, isActive, takesWork, isStalled, disk, data: sizeOf(this.parts.machine()) };
   }
 
   /** @param isIdle true if no write of this member is waiting for its outcome */
   tick(status: RaftStatus, isIdle: boolean, now: number): void {
     const { reports, stall } = this.parts;
-    const { phase, shortage, isActive, isCurrent, isStalled } = this;
+    const { phase, shortage, isActive, takesWork, isStalled } = this;
     const reachesLeader = status.leader !== undefined && this.parts.reaches(status.leader);
     if (reachesLeader || this.leaderSeenAt === undefined) this.leaderSeenAt = now;
     if (reports.allowsSteppingAside) {
@@ -84,12 +84,12 @@ export class StepAside implements Condition {
     const hasLeader = now - this.leaderSeenAt < leaderlessElections * this.electionMs;
     this.isStalled = stall.isStalled;
     this.isActive = this.phase === 'serving' && !status.recovering && !this.isStalled && hasLeader;
-    this.isCurrent = this.parts.isCurrent();
+    this.takesWork = this.parts.takesWork();
     const hasChanged =
       phase !== this.phase ||
       shortage !== this.shortage ||
       isActive !== this.isActive ||
-      isCurrent !== this.isCurrent ||
+      takesWork !== this.takesWork ||
       isStalled !== this.isStalled;
     if (hasChanged) reports.send();
     this.updateAlarms();

@@ -20,7 +20,7 @@ export interface IssuerAccess extends TargetRules {
 }
 
 export interface IssuersOptions {
-  readonly replica: Pick<Replica, 'machine' | 'submit' | 'faults' | 'memberId' | 'isCurrent'>;
+  readonly replica: Pick<Replica, 'machine' | 'submit' | 'faults' | 'memberId' | 'isCurrent' | 'readBarrier'>;
   readonly keyring: Keyring;
   readonly access?: IssuerAccess | undefined;
   readonly alarms?: Pick<Alarms, 'set'> | undefined;
@@ -95,8 +95,9 @@ export class Issuers {
    * Refreshes the keys because a JWT names an unknown one. Anyone can send such a JWT, so this is rate-limited, and
    * waits only briefly for a slow issuer.
    */
-  async refreshForUnknownKey(issuer: Issuer): Promise<void> {
-    if (!this.options.replica.isCurrent) return;
+  async refreshForUnknownKey(named: Issuer): Promise<void> {
+    const issuer = this.options.replica.isCurrent ? named : await this.latestOf(named);
+    if (!issuer) return;
     const state = this.stateOf(issuer);
     const now = this.now();
     if (!state.fetching && state.limitedUntil - now <= (burst - 1) * limits.issuerRefetchMs) {
@@ -117,6 +118,15 @@ export class Issuers {
     const secret = clientSecretOf(this.options.keyring, issuer);
     const { configurationsOf } = await import('./client-configurations.js');
     return configurationsOf(issuer, await this.requests(), secret);
+  }
+
+  /** Catches up, and returns the issuer if it still exists. */
+  private async latestOf({ id, name }: Issuer): Promise<Issuer | undefined> {
+    const { replica } = this.options;
+    const deadline = performance.now() + limits.issuerKeyWaitMs;
+    if (await new Promise((resolve) => replica.readBarrier(deadline, resolve))) return undefined;
+    const latest = replica.machine.auth.issuers.get(name);
+    return latest?.id === id ? latest : undefined;
   }
 
   private requests(): Promise<IssuerRequests> {

@@ -13,12 +13,14 @@ import type { PeerQueryResults } from './queries.js';
 const checkEveryMs = 1_000;
 
 export class MasterKeyMonitor {
-  readonly waitsUntilCurrent = true;
+  /** The key file is this member's own. Only the list of needed keys waits. */
+  readonly waitsUntilCurrent = false;
   readonly periodic = { everyMs: checkEveryMs, run: () => this.boundary.round('key files', () => this.check()) };
   private readonly querier: PeerQuerier<'masterKeys'>;
   private readonly boundary: Boundary;
   /** The master keys that wrap data keys, as of the last scan. */
   private scanned: { readonly revision: Revision; readonly keys: readonly MasterKeyId[] } | undefined;
+  private needed: readonly MasterKeyId[] = [];
   private isStopped = false;
 
   constructor(
@@ -45,10 +47,10 @@ export class MasterKeyMonitor {
     );
     if (this.isStopped) return;
     const files = [...responses.values()];
-    const needed = this.neededKeys((key) => files.some((file) => !hasKey(file, key)));
+    if (replica.isCurrent) this.needed = this.neededKeys((key) => files.some((file) => !hasKey(file, key)));
     const alarms = replica.members.flatMap(({ id, name }) => {
       const file = responses.get(name);
-      const message = file && describeProblem(name, file, needed);
+      const message = file && describeProblem(name, file, this.needed);
       if (!message) return [];
       const known = replica.alarms.find(({ kind, member }) => kind === 'masterkey' && member === id);
       return { kind: 'masterkey', member: id, since: known?.since ?? Date.now(), message } as const;

@@ -64,7 +64,6 @@ export class InstanceMirror implements WatchSink {
   private scans: Scan[] = [];
   private isScanning = false;
   private round = 0;
-  private reload: Scan | undefined;
 
   /** @param defer runs the callback in a later turn of the event loop */
   constructor(
@@ -77,11 +76,6 @@ export class InstanceMirror implements WatchSink {
   /** All subscribers have received every change up to this revision. */
   get revision(): number {
     return this.scans.length > 0 ? 0 : (this.watcher?.deliveredRevision ?? 0);
-  }
-
-  /** True after a Raft snapshot, while subscribers may still hold records that it has changed or removed. */
-  get isOutdated(): boolean {
-    return this.watcher?.live === false || (this.reload !== undefined && this.scans[0] === this.reload);
   }
 
   /** Adds a subscriber, which receives all existing records asynchronously. Returns a function that unsubscribes it. */
@@ -132,7 +126,7 @@ export class InstanceMirror implements WatchSink {
     this.scans = [];
     this.round++;
     const all = [...this.subscribers.keys()];
-    this.reload = this.begin([settings, registrySpan], all, () => {
+    this.begin([settings, registrySpan], all, () => {
       for (const [key, { round }] of this.known) if (round !== this.round) this.forget(key);
       for (const subscriber of all) this.complete(subscriber);
     });
@@ -191,12 +185,12 @@ export class InstanceMirror implements WatchSink {
     this.begin(spans, [subscriber], () => this.complete(subscriber));
   }
 
-  private begin(spans: readonly Span[], subscribers: readonly InstanceSubscriber[], done: () => void): Scan {
-    const scan = { pages: new KeyPages(spans, currentRevision, page), subscribers, done };
-    this.scans.push(scan);
-    if (!this.isScanning) this.defer(this.continueScan);
+  private begin(spans: readonly Span[], subscribers: readonly InstanceSubscriber[], done: () => void): void {
+    const pages = new KeyPages(spans, currentRevision, page);
+    this.scans.push({ pages, subscribers, done });
+    if (this.isScanning) return;
     this.isScanning = true;
-    return scan;
+    this.defer(this.continueScan);
   }
 
   private readonly continueScan = (): void => this.boundary.retry('reading instances', () => this.readPage());

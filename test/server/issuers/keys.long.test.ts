@@ -98,12 +98,18 @@ it('fetches no keys while it catches up, because its issuers may be long gone', 
   const { replica, server } = site.api;
   replica.isCurrent = false;
   await site.admin.issuers.create('ci', site.issuer.url, { audience });
-  await server.issuers.refreshForUnknownKey(site.stored('ci'));
+  const deleted = site.stored('ci');
+  await site.admin.issuers.delete('ci');
+  await server.issuers.refreshForUnknownKey(deleted);
   expect([fetches, server.issuers.waitsUntilCurrent]).toEqual([0, true]);
 
+  // A JWT with a new key must not be denied because the member has only just started.
+  await site.admin.issuers.create('ci', site.issuer.url, { audience });
+  await server.issuers.refreshForUnknownKey(site.stored('ci'));
+  await until('the keys are fetched', () => fetches === 1);
+  expect(site.alarms).toEqual([]);
   replica.isCurrent = true;
   await until('its schedule raises the alarm', () => site.alarms.length > 0);
-  expect(fetches).toBe(1);
 });
 
 it.each([

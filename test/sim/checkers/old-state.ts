@@ -24,6 +24,8 @@ const check = {
   rise: 1,
   fall: 1,
 } as const;
+/** The engine runs only the checks that are added to it. */
+const instances = { subscribe: () => () => {}, redeliver: () => {}, isCurrent: () => true };
 const store = { report: () => {}, isRenewed: () => true, expire: () => {}, deregister: () => {} };
 
 interface Knowledge {
@@ -63,7 +65,7 @@ export class OldState {
       close: () => {},
     };
     const isConnected = replica.isActivePeer.bind(replica);
-    const engine = new HealthChecks({ replica, isConnected, log: silentLog, clock, openProbe: () => probe });
+    const engine = new HealthChecks({ replica, instances, isConnected, log: silentLog, clock, openProbe: () => probe });
     const pool = { boundary: replica.faults.boundary('health-checks') };
     const state = { status: 'passing', changedAtMs: 0 } as const;
     for (let i = 0; i < checksPerCluster; i++)

@@ -369,7 +369,7 @@ export const discoveryBugs: readonly Mutant[] = [
     edits: [
       {
         file: 'src/replica/monitor/monitors.ts',
-        find: 'return condition?.isActive === true && condition.isCurrent;',
+        find: 'return condition?.isActive === true && condition.takesWork;',
         replace: 'return condition !== undefined && !this.hasSteppedAside(peer);',
       },
     ],
@@ -383,7 +383,7 @@ export const discoveryBugs: readonly Mutant[] = [
     edits: [
       {
         file: 'src/server/registry/checks/health-checks.ts',
-        find: 'if (replica.isCurrent && !this.instances.isOutdated) return true;',
+        find: 'if (this.isReady()) return true;',
         replace: 'if (replica.status().leader !== undefined) return true;',
       },
     ],
@@ -415,7 +415,7 @@ export const discoveryBugs: readonly Mutant[] = [
         replace: 'this.attempt()',
       },
     ],
-    seeds: 60,
+    seeds: 150,
     expect: ['old state'],
   },
 ];

@@ -30,6 +30,8 @@ export interface CheckCatalogListener {
   onChecked(key: Key, entry: CatalogEntry): void;
   /** Called when an instance previously passed to onChecked is removed or has no checks left. */
   onUnchecked(key: Key): void;
+  /** Called when all instances have been read. */
+  onLoaded?(): void;
 }
 
 const checksField = Buffer.from('"checks":');
@@ -42,7 +44,7 @@ export class CheckCatalog implements InstanceSubscriber {
   private unsubscribe: () => void = () => {};
 
   constructor(
-    private readonly instances: InstanceMirror,
+    private readonly instances: Pick<InstanceMirror, 'subscribe' | 'redeliver'>,
     private readonly listener: CheckCatalogListener,
   ) {}
 
@@ -75,6 +77,10 @@ export class CheckCatalog implements InstanceSubscriber {
 
   onGone(key: Key): void {
     if (this.checked.delete(key)) this.listener.onUnchecked(key);
+  }
+
+  onComplete(): void {
+    this.listener.onLoaded?.();
   }
 
   /** Returns an instance and its checks, or undefined. Most instances have no checks and are not even parsed. */

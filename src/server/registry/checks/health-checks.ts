@@ -36,13 +36,15 @@ import { type Pool, WorkAssignments } from './work-assignments.js';
 /** Minimum interval between warnings that probes cannot be run. */
 const warnIntervalMs = 60_000;
 
+type Instances = Pick<InstanceMirror, 'subscribe' | 'redeliver' | 'isCurrent'>;
+
 export interface HealthChecksOptions {
   readonly replica: Pick<
     Replica,
     'memberId' | 'members' | 'machine' | 'hub' | 'status' | 'submit' | 'faults' | 'isCurrent'
   >;
   /** The member's shared instance mirror. By default a private one is created. */
-  readonly instances?: InstanceMirror;
+  readonly instances?: Instances;
   /** Returns true if this member can reach the given member, and that one is current and can report results. */
   readonly isConnected: (member: MemberId) => boolean;
   /** Returns true if a peer's version would not take over this member's checks while it catches up. */
@@ -94,9 +96,10 @@ export class HealthChecks implements CheckCatalogListener {
   private readonly pool: Pool;
   /** A priority queue, so that client writes cannot delay health reports. */
   private readonly queue = new CommandQueue(true);
-  private readonly instances: InstanceMirror;
+  private readonly instances: Instances;
   private readonly catalog: CheckCatalog;
   private readonly assignments: WorkAssignments;
+  private hasCaughtUp = false;
   private warnedAt = Number.NEGATIVE_INFINITY;
 
   constructor(private readonly options: HealthChecksOptions) {
@@ -130,6 +133,15 @@ export class HealthChecks implements CheckCatalogListener {
     this.catalog.stop();
     this.assignments.stop();
     this.subjects.clear();
+  }
+
+  /**
+   * Returns true if this member is current, and the list of checks has caught up with it since. That list may lag later,
+   * under load. Call this on every tick, so that it notices each time that the member is behind.
+   */
+  isReady(): boolean {
+    this.hasCaughtUp = this.options.replica.isCurrent && (this.hasCaughtUp || this.instances.isCurrent(this.catalog));
+    return this.hasCaughtUp;
   }
 
   /** Returns the number of instances with checks, and how many of them this member checks. */
@@ -181,6 +193,10 @@ export class HealthChecks implements CheckCatalogListener {
     if (known.checked instanceof CheckedInstance) known.checked.onKnown(verdictOf(instance));
   }
 
+  onLoaded(): void {
+    this.assignments.refresh();
+  }
+
   onUnchecked(key: Key): void {
     this.assignments.delete(key);
     this.subjects.delete(key);
@@ -207,7 +223,7 @@ export class HealthChecks implements CheckCatalogListener {
 
   private readonly mayAct = (): boolean => {
     const { replica, hasOldPeer } = this.options;
-    if (replica.isCurrent && !this.instances.isOutdated) return true;
+    if (this.isReady()) return true;
     // Nobody else would run these checks, and a dead instance that keeps its traffic is worse than an outdated probe.
     return hasOldPeer?.() === true && replica.status().leader !== undefined;
   };

@@ -118,6 +118,12 @@ export class WorkAssignments {
     if (item.isOwn) this.end(item);
   }
 
+  /** Reassigns the work now, instead of at the next interval. */
+  refresh(): void {
+    this.stopTimer?.();
+    this.refreshOwners();
+  }
+
   /** Stops all work. Other members take over once they notice that this member is gone. */
   stop(): void {
     this.stopped = true;

@@ -301,11 +301,26 @@ describe('health checks', () => {
     await world.pass(2_000);
     const before = member.sent;
     world.pageMs = 3_000;
+    member.isCurrent = false;
+    expect(member.checks.isReady()).toBe(false);
     member.mirror.onCompacted();
+    member.isCurrent = true;
     await world.pass(2_500);
+    expect(member.checks.isReady()).toBe(false);
     expect(member.sent).toBe(before);
     await world.pass(10_000);
     expect(member.ports).toEqual([port]);
+  });
+
+  it('continue on a current member whose list of instances lags under load', async () => {
+    world = await new World().start(1);
+    const [member] = world.members as [Member];
+    const { port } = world.register('a', { checks: [tcp] });
+    await world.pass(2_000);
+    member.mirror.isCurrent = () => false;
+    world.down.add(port);
+    await world.pass(3_100);
+    expect(world.health()).toEqual({ a: FAILING });
   });
 
   it('keep running on a member that is behind if an older peer would not take them over', async () => {

@@ -43,6 +43,7 @@ function cluster(level: number) {
         status: () => replica.status(),
         submit: replica.submit,
       },
+      instances: { subscribe: () => () => {}, redeliver: () => {}, isCurrent: () => true },
       isConnected: (other) => !down.has(other),
       log: silentLog,
       clock,
