@@ -13,7 +13,7 @@ export const levelBugs: readonly Mutant[] = [
         replace: '    const versions = raft.status().membership.voters.map((id) => this.versionOf(id));\n',
       },
     ],
-    seeds: 200,
+    seeds: 300,
     with: ['membership', 'versions'],
     expect: ['levels'],
   },

@@ -337,7 +337,13 @@ const bugs: readonly Mutant[] = [
     name: 'users-before-their-level',
     plants: 'User changes are proposed while members of an older version are in the cluster.',
     why: 'Older members cannot decode the command.',
-    edits: [{ file: 'src/core/machine/commands/change-auth.ts', find: 'levelFor(change),', replace: 'since.first,' }],
+    edits: [
+      {
+        file: 'src/core/machine/commands/change-auth.ts',
+        find: '  level: since.users,\n  levelOfFields: ({ change }) => levelFor(change),\n',
+        replace: '  level: since.first,\n',
+      },
+    ],
     seeds: 60,
     with: ['versions'],
     expect: ['levels'],
