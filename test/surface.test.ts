@@ -33,6 +33,6 @@ it('adds a command, flag, setting or route only by decision', () => {
     globalFlags: 12,
     flags: 732,
     settings: 94,
-    routes: 124,
+    routes: 125,
   });
 });

@@ -259,6 +259,10 @@ export const since = {
   redactedQuotes: 22,
   /** Tokens, passwords, issuers, webhooks, proposals and releases record the credentials that made them. */
   authorship: 22,
+  /** A fork holds the scheduled proposals until a person resumes them. */
+  heldProposals: 22,
+  /** Each approval discards the earlier ones whose approvers have since lost the permission. */
+  lapsedApprovals: 22,
 } as const;
 
 /** The highest feature level that this version supports. */

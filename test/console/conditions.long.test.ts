@@ -175,6 +175,13 @@ const cases: Record<ConditionKind, Case> = {
     },
     text: 'is scheduled, but cannot be published',
   },
+  'proposal-held': {
+    async enter({ quorate, replica }) {
+      await quorate('config put prod/motd later --at +1h');
+      replica.fork();
+    },
+    text: 'is held and needs a decision',
+  },
   evacuation: {
     enter({ add, evacuate }) {
       add('a');

@@ -23,6 +23,7 @@ import type { Request, Run } from '../../src/core/machine/batch.js';
 import type { Command } from '../../src/core/machine/commands/all.js';
 import { StateMachine } from '../../src/core/machine/state-machine.js';
 import type { Outcome, VersionRef, Write } from '../../src/core/machine/types.js';
+import type { EraStart } from '../../src/core/model/era.js';
 import type { KeyVersion } from '../../src/core/model/key-version.js';
 import type { FollowerStatus } from '../../src/core/raft/types.js';
 import { decodeCommand } from '../../src/replica/codec/command-codec.js';
@@ -289,6 +290,11 @@ export class FakeReplica implements Replica {
     return this.run({ command, requestId: '', principal: MEMBER });
   }
 
+  /** Starts a new era, as the first leader does after a restore or accepted data loss. */
+  fork(): void {
+    this.applyRuns([], { id: this.machine.appliedIndex + 1, atMs: Date.now(), followsLoss: true });
+  }
+
   /** Advances the cluster clock, which can expire leases. */
   advance(ms: number): void {
     this.clock = clusterTime(this.clock + ms);
@@ -408,11 +414,22 @@ export class FakeReplica implements Replica {
     return outcome;
   }
 
-  private applyRuns(runs: readonly Run[]): readonly { readonly sequence: number; readonly outcome: Outcome }[] {
+  private applyRuns(
+    runs: readonly Run[],
+    era?: EraStart,
+  ): readonly { readonly sequence: number; readonly outcome: Outcome }[] {
     const at = index(this.machine.appliedIndex + 1);
     const authRevision = this.machine.auth.revision;
     const applied = this.machine.apply(
-      { index: at, term: term(3), clock: this.clock, wallMs: 1_700_000_000_000 + this.clock, runs, level: this.level },
+      {
+        index: at,
+        term: term(3),
+        clock: this.clock,
+        wallMs: 1_700_000_000_000 + this.clock,
+        runs,
+        level: this.level,
+        ...(era && { era }),
+      },
       () => true,
     );
     for (const write of applied.writes) this.write(write);

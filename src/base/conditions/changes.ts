@@ -22,11 +22,13 @@ export interface ReleaseFacts {
   readonly sinceMs: number;
 }
 
-/** A scheduled proposal that cannot be published. */
+/** A scheduled proposal that is not published until a person acts. */
 export interface ProposalFacts {
   readonly namespace: string;
   readonly id: number;
   readonly why: string;
+  /** Set if it is only held. Otherwise it is outdated. */
+  readonly heldAtMs?: number | undefined;
 }
 
 export function freezes(all: readonly FreezeFacts[]): Occurrence[] {
@@ -71,13 +73,30 @@ function ofRelease({ namespace, id, key, why, sinceMs }: ReleaseFacts, state: st
 }
 
 export function blockedProposals(all: readonly ProposalFacts[]): Occurrence[] {
-  return all.map(({ namespace, id, why }) => ({
-    subject: `proposal ${id}`,
-    title: `Proposal ${id} is scheduled, but cannot be published`,
-    message: `proposal ${id} is scheduled, but cannot be published: ${why}`,
-    remedy: `renew it with "quorate config propose --renew ${id}", or end it with "quorate config withdraw ${id}"`,
-    namespace,
-    id,
-    reason: why,
-  }));
+  return all
+    .filter(({ heldAtMs }) => heldAtMs === undefined)
+    .map(({ namespace, id, why }) => ({
+      subject: `proposal ${id}`,
+      title: `Proposal ${id} is scheduled, but cannot be published`,
+      message: `proposal ${id} is scheduled, but cannot be published: ${why}`,
+      remedy: `renew it with "quorate config propose --renew ${id}", or end it with "quorate config withdraw ${id}"`,
+      namespace,
+      id,
+      reason: why,
+    }));
+}
+
+export function heldProposals(all: readonly ProposalFacts[]): Occurrence[] {
+  return all
+    .filter(({ heldAtMs }) => heldAtMs !== undefined)
+    .map(({ namespace, id, why, heldAtMs }) => ({
+      subject: `proposal ${id}`,
+      title: `Proposal ${id} is held and needs a decision`,
+      message: `proposal ${id} is held and needs a decision: ${why}`,
+      remedy: `continue it with "quorate config resume ${id}", or end it with "quorate config withdraw ${id}"`,
+      namespace,
+      id,
+      reason: why,
+      sinceMs: heldAtMs,
+    }));
 }

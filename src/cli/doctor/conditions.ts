@@ -22,6 +22,7 @@ const checkOf: Record<ConditionKind, Finding['check']> = {
   'release-waiting': 'releases',
   'release-paused': 'releases',
   'proposal-blocked': 'releases',
+  'proposal-held': 'releases',
   evacuation: 'regions',
   failover: 'regions',
   'unconfirmed-copies': 'regions',

@@ -88,6 +88,15 @@ export class ProposalClient {
   }
 
   /**
+   * Resumes the schedule of a proposal that is `held` after a restore. If its time has passed, it is published shortly
+   * afterward.
+   * @throws QuorateError PROPOSAL_OUTDATED, PROPOSAL_ENDED
+   */
+  async resume(id: number, options?: CallOptions): Promise<Proposal> {
+    return this.connection.unary(procedures.resume, { id, requestId: this.connection.nextRequestId() }, options);
+  }
+
+  /**
    * Withdraws an unpublished proposal, or reverts a temporary change now.
    * @throws QuorateError PROPOSAL_ENDED
    */
@@ -137,6 +146,7 @@ const procedures = {
   propose: { method: proposalService.propose, convert },
   approve: { method: proposalService.approve, convert },
   reject: { method: proposalService.reject, convert },
+  resume: { method: proposalService.resume, convert },
   withdraw: { method: proposalService.withdraw, convert },
   get: { method: proposalService.get, convert },
   list: { method: proposalService.list, convert: (page: ListProposalsResponse) => page },

@@ -74,6 +74,12 @@ const inServices: Place = ({ subject }) => ({
   href: href(['services', ...subject.split('/')]),
   action: 'View service',
 });
+const inProposal: Place = ({ namespace = '', id = 0, reason = '' }) => ({
+  area: 'config',
+  href: proposalHref({ namespace, id }),
+  action: 'Review',
+  text: sentence(reason),
+});
 
 /** The page to which each condition leads. `notice` marks the planned ones, which need no attention (PlannedNotices). */
 const places: Record<ConditionKind, Place | 'notice' | 'not listed'> = {
@@ -97,12 +103,8 @@ const places: Record<ConditionKind, Place | 'notice' | 'not listed'> = {
     text: sentence(reason),
   }),
   'release-paused': 'not listed',
-  'proposal-blocked': ({ namespace = '', id = 0, reason = '' }) => ({
-    area: 'config',
-    href: proposalHref({ namespace, id }),
-    action: 'Review',
-    text: sentence(reason),
-  }),
+  'proposal-blocked': inProposal,
+  'proposal-held': inProposal,
   evacuation: 'notice',
   failover: 'not listed',
   'unconfirmed-copies': inServices,

@@ -21,7 +21,7 @@ interface Props {
 
 export function Decisions({ of }: { of: Proposal }) {
   const session = useSession();
-  const [open, setOpen] = useState<'approve' | 'reject' | 'renew' | 'withdraw'>();
+  const [open, setOpen] = useState<'approve' | 'reject' | 'renew' | 'resume' | 'withdraw'>();
   const dialog = { of, onClose: () => setOpen(undefined) };
   const mayWrite = coversProposal(session.may.writeDocuments, of);
   const isWaiting = needsApproval(of);
@@ -42,6 +42,11 @@ export function Decisions({ of }: { of: Proposal }) {
             Renew proposal
           </Button>
         )}
+        {of.held && mayWithdraw && (
+          <Button kind="main" writes onClick={() => setOpen('resume')}>
+            Resume
+          </Button>
+        )}
         {mayReject && (
           <Button kind="harm" writes onClick={() => setOpen('reject')}>
             Reject
@@ -57,6 +62,7 @@ export function Decisions({ of }: { of: Proposal }) {
       {open === 'approve' && <Approve {...dialog} />}
       {open === 'reject' && <Reject {...dialog} />}
       {open === 'renew' && <Renew {...dialog} />}
+      {open === 'resume' && <Resume {...dialog} />}
       {open === 'withdraw' && <Withdraw {...dialog} />}
     </>
   );
@@ -64,7 +70,8 @@ export function Decisions({ of }: { of: Proposal }) {
 
 function Approve({ of, onClose }: Props) {
   const left = missingApprovals(of) - 1;
-  const when = (of.atMs ?? 0) > useStore(now) ? 'at the scheduled time' : 'immediately';
+  const onSchedule = (of.atMs ?? 0) > useStore(now) ? 'at the scheduled time' : 'immediately';
+  const when = of.held ? 'after the proposal is resumed' : onSchedule;
   return (
     <WriteDialog
       title={`Approve proposal ${of.id}?`}
@@ -121,6 +128,26 @@ function Renew({ of: { namespace, id, comment, atMs }, onClose }: Props) {
         The new proposal has the same content, schedule and steps, but no approvals. It overwrites any changes published
         since, without merging.{' '}
         {isLate && 'Its scheduled time has passed, so it is published as soon as it has enough approvals.'}
+      </p>
+    </WriteDialog>
+  );
+}
+
+function Resume({ of, onClose }: Props) {
+  const isLate = (of.atMs ?? 0) <= useStore(now);
+  const when = missingApprovals(of) > 0 ? 'as soon as it has enough approvals' : 'immediately';
+  return (
+    <WriteDialog
+      title={`Resume proposal ${of.id}?`}
+      button="Resume"
+      busy="Resuming…"
+      whether="the proposal was resumed"
+      send={(requestId) => api('POST /proposals/{id}/resume', { id: String(of.id), requestId })}
+      onClose={onClose}
+    >
+      <p>
+        Check first that nobody withdrew this change in the history that was lost.{' '}
+        {isLate ? `Its scheduled time has passed, so it is published ${when}.` : 'It keeps its scheduled time.'}
       </p>
     </WriteDialog>
   );

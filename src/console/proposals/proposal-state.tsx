@@ -13,6 +13,7 @@ export function missingApprovals({ approvalsNeeded, approvers }: Proposal): numb
 export function statusOf(proposal: Proposal, now: number): string {
   const { state, atMs, untilMs = 0 } = proposal;
   const lacking = missingApprovals(proposal);
+  if (proposal.held) return 'is held';
   if (state === 'WAITING' && lacking > 0) return `is waiting for ${count(lacking, 'approval')}`;
   return {
     WAITING: atMs && atMs > now ? `is due ${ahead(atMs - now)}` : 'is due',
@@ -26,7 +27,7 @@ export function statusOf(proposal: Proposal, now: number): string {
 
 export function ProposalState({ of }: { of: Proposal }) {
   const text = statusOf(of, useStore(now));
-  if (of.state === 'OUTDATED') return <State tone="warn">{text}</State>;
+  if (of.state === 'OUTDATED' || of.held) return <State tone="warn">{text}</State>;
   if (of.state === 'PUBLISHED') return <State tone="ok">{text}</State>;
   return (
     <State tone="rest" icon={of.state === 'WAITING' || of.state === 'TEMPORARY' ? 'lease' : 'out'}>

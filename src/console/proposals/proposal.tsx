@@ -64,7 +64,11 @@ function Details({ of }: { of: Proposal }) {
   const { namespace, state, why, approvers, approvalsNeeded, atMs, untilMs, rollout, revision } = of;
   return (
     <>
-      {why && <Notice tone={state === 'OUTDATED' || state === 'TEMPORARY' ? 'warn' : 'calm'}>{sentence(why)}</Notice>}
+      {why && (
+        <Notice tone={of.held || state === 'OUTDATED' || state === 'TEMPORARY' ? 'warn' : 'calm'}>
+          {sentence(why)}
+        </Notice>
+      )}
       <dl class="facts">
         <Fact name="Approvals">
           {approvalsNeeded > 0 ? `${approvers.length} of ${approvalsNeeded}` : 'none required'}

@@ -48,6 +48,7 @@ import { configAt, configHistory, configVersion } from './config/config-view.js'
 import { DocumentVersions } from './config/document-versions.js';
 import { ProposalTable } from './config/proposal-table.js';
 import { checkPublication } from './config/publication.js';
+import { holdRevivedProposals } from './config/revived-proposals.js';
 import { ConfigRules } from './config/rules.js';
 import { SecretView } from './config/secret-view.js';
 import { RequestDeduplication } from './deduplication.js';
@@ -378,6 +379,7 @@ export class StateMachine {
     if (batch.era && parts.level >= since.eras && parts.era.start(parts, batch.era, batch.term)) {
       this.log.onFork(batch.era);
       pauseRevivedReleases(parts, batch.era.atMs);
+      holdRevivedProposals(parts, batch.era.atMs);
       parts.resumption.observe(parts, batch.era.atMs, true);
     }
     if (batch.membership) this.log.onMembership(batch.membership);

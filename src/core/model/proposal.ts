@@ -66,6 +66,8 @@ export interface Proposal {
   readonly madeBy?: Authorship;
   /** True if the proposal is not scheduled or its scheduled time has arrived. */
   readonly isDue: boolean;
+  /** When a restore or accepted data loss put the schedule on hold. Absent once a person has resumed it. */
+  readonly heldAtMs?: number | undefined;
   readonly state: ProposalState;
   readonly why: string;
   /** The reviewer who closed a WITHDRAWN proposal by rejecting it. */
@@ -124,9 +126,20 @@ export function isUnpublished({ state }: Proposal): boolean {
   return state === 'WAITING' || state === 'OUTDATED';
 }
 
+/** Returns true if the proposal will publish itself at its time, once it has its approvals. */
+export function isScheduled({ state, terms }: Proposal): boolean {
+  return state === 'WAITING' && terms.atMs > 0;
+}
+
+/** A held proposal is WAITING, because released clients know no other state for it. */
+export function isHeld({ state, heldAtMs }: Proposal): boolean {
+  return state === 'WAITING' && heldAtMs !== undefined;
+}
+
 /** Returns the time of the proposal's next scheduled transition, or Infinity if there is none. */
-export function nextTimeOf({ state, isDue, terms }: Proposal): number {
-  if (state !== 'WAITING' && state !== 'TEMPORARY') return Number.POSITIVE_INFINITY;
+export function nextTimeOf(proposal: Proposal): number {
+  const { state, isDue, terms } = proposal;
+  if ((state !== 'WAITING' && state !== 'TEMPORARY') || isHeld(proposal)) return Number.POSITIVE_INFINITY;
   return (isDue ? terms.untilMs : terms.atMs) || Number.POSITIVE_INFINITY;
 }
 

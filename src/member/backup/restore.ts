@@ -101,7 +101,9 @@ export async function restoreSnapshot({
   });
   if (isDrill) assertNewClusterName(file, summary, settings);
   if (summary.memoryBytes > maxBytes) throw tooLargeError(file, summary.memoryBytes, maxBytes);
-  const level = Math.max(summary.state.level, since.restoreInPlace);
+  // The era starts before the cluster raises its feature level, and at a lower one it would hold no scheduled change.
+  const neededLevel = revived.result.proposals.length > 0 ? since.heldProposals : since.restoreInPlace;
+  const level = Math.max(summary.state.level, neededLevel);
   // Hosts that restore separately must arrive at the same ID.
   const seed =
     selected.length < settings.members.length ? `${summary.sha256}/${attempt}` : randomBytes(16).toString('hex');

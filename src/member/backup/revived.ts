@@ -1,8 +1,9 @@
-/** Finds the releases and locks in a backup that may have ended since, and that a restore therefore brings back. */
+/** Finds the releases, scheduled changes and locks in a backup that may have ended since, and that a restore therefore brings back. */
 import { type Key, keyBytes, NO_LEASE } from '../../base/ids.js';
 import { isReserved } from '../../core/machine/kv/reserved.js';
 import { lockRoot } from '../../core/model/consul-keys.js';
 import type { KeyVersion } from '../../core/model/key-version.js';
+import { isScheduled, parseProposal, proposalIdOf } from '../../core/model/proposal.js';
 import { isOpen, parseRelease, RELEASE_ROOT } from '../../core/model/releases/release.js';
 import type { SnapshotRecord } from '../../storage/store.js';
 
@@ -10,6 +11,14 @@ export interface RevivedRelease {
   readonly namespace: string;
   readonly id: number;
   readonly keys: readonly string[];
+}
+
+export interface RevivedProposal {
+  readonly namespace: string;
+  readonly id: number;
+  readonly keys: readonly string[];
+  readonly author: string;
+  readonly atMs: number;
 }
 
 export interface RevivedLock {
@@ -21,11 +30,14 @@ export interface RevivedLock {
 export interface Revived {
   /** The open releases, which the cluster pauses when it starts. */
   readonly releases: readonly RevivedRelease[];
+  /** The scheduled changes, which the cluster holds when it starts. */
+  readonly proposals: readonly RevivedProposal[];
   readonly locks: readonly RevivedLock[];
 }
 
 export class RevivedSurvey {
   private readonly releases = new Map<Key, RevivedRelease>();
+  private readonly proposals = new Map<Key, RevivedProposal>();
   private readonly locks = new Map<Key, RevivedLock>();
 
   /** Key versions must arrive in revision order. */
@@ -34,11 +46,23 @@ export class RevivedSurvey {
     const { version } = record;
     const { key } = version;
     this.releases.delete(key);
+    this.proposals.delete(key);
     this.locks.delete(key);
     if (version.deleted) return;
     const release = key.startsWith(RELEASE_ROOT) ? parseRelease(version.value) : undefined;
     if (release && isOpen(release))
       this.releases.set(key, { namespace: release.namespace, id: release.id, keys: release.versions.map(keyOf) });
+    const proposal = proposalIdOf(key) === undefined ? undefined : parseProposal(version.value);
+    if (proposal && isScheduled(proposal)) {
+      const { namespace, id, changes, author, terms } = proposal;
+      this.proposals.set(key, {
+        namespace,
+        id,
+        keys: changes.filter(({ derived }) => !derived).map(keyOf),
+        author,
+        atMs: terms.atMs,
+      });
+    }
     const lock = lockOf(version);
     if (lock) this.locks.set(key, lock);
   }
@@ -50,6 +74,7 @@ export class RevivedSurvey {
       if (lock.kind !== 'lease' || !byName.has(lock.name)) byName.set(lock.name, lock);
     return {
       releases: [...this.releases.values()].sort((a, b) => a.id - b.id),
+      proposals: [...this.proposals.values()].sort((a, b) => a.id - b.id),
       locks: [...byName.values()].sort((a, b) => (a.name < b.name ? -1 : 1)),
     };
   }

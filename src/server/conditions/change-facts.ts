@@ -8,7 +8,7 @@ import { need } from '../../core/model/grant.js';
 import { displayText } from '../../core/model/messages/display.js';
 import { withoutQuote } from '../../core/model/messages/message.js';
 import type { Permissions } from '../../core/model/permissions.js';
-import { isUnpublished, permissionsFor } from '../../core/model/proposal.js';
+import { isHeld, isUnpublished, permissionsFor } from '../../core/model/proposal.js';
 
 export function changeFacts(
   machine: StateMachine,
@@ -17,7 +17,7 @@ export function changeFacts(
   return {
     freezes: visibleFreezes(machine, permissions),
     releases: waitingReleases(machine, permissions),
-    proposals: blockedProposals(machine, permissions),
+    proposals: stoppedProposals(machine, permissions),
   };
 }
 
@@ -52,7 +52,7 @@ function waitingReleases({ releases }: StateMachine, permissions: Permissions): 
 /** Saves parsing the proposals that only wait for a review. A proposal gets a new head with every change. */
 const unscheduled = new WeakSet<ProposalHead>();
 
-function blockedProposals({ proposals }: StateMachine, permissions: Permissions): ProposalFacts[] {
+function stoppedProposals({ proposals }: StateMachine, permissions: Permissions): ProposalFacts[] {
   return proposals.heads().flatMap((head) => {
     const proposal = head.isOpen && !unscheduled.has(head) ? proposals.get(head.id) : undefined;
     if (!proposal?.terms.atMs || !isUnpublished(proposal)) {
@@ -60,8 +60,10 @@ function blockedProposals({ proposals }: StateMachine, permissions: Permissions)
       return [];
     }
     const { namespace, id, state } = proposal;
-    const why = state === 'OUTDATED' ? proposal.why : proposals.findConflict(proposal);
+    const obstacle = state === 'OUTDATED' ? proposal.why : proposals.findConflict(proposal);
+    if (obstacle === undefined && !isHeld(proposal)) return [];
+    const heldAtMs = obstacle === undefined ? proposal.heldAtMs : undefined;
     const mayRead = permissionsFor('read', proposal).every((each) => permissions.allows(each));
-    return why !== undefined && mayRead ? { namespace, id, why: displayText(why) } : [];
+    return mayRead ? { namespace, id, why: displayText(obstacle ?? proposal.why), heldAtMs } : [];
   });
 }

@@ -122,7 +122,7 @@ export class ProposalSchedule {
     const proposal = replica.machine.proposals.get(id);
     if (!proposal) return true;
     // Once the proposal says that it is held, further commands would only fill the log.
-    if (isHeld(proposal) && heldBy({ rules: replica.machine.rules, wallMs: nowMs }, proposal.changes)) {
+    if (waitsForFreeze(proposal) && heldBy({ rules: replica.machine.rules, wallMs: nowMs }, proposal.changes)) {
       this.postpone(id, displayText(proposal.why), retryMs);
       return true;
     }
@@ -166,7 +166,7 @@ export class ProposalSchedule {
       for (const action of actionsOf(command)) audit.note({ via: 'member' }, action, 'ok', revision);
       return;
     }
-    if (isHeld(proposal)) {
+    if (waitsForFreeze(proposal)) {
       this.postpone(id, displayText(why), retryMs);
       return;
     }
@@ -199,7 +199,7 @@ export class ProposalSchedule {
   }
 }
 
-/** Only a freeze gives a waiting proposal an explanation. */
-function isHeld({ state, why }: Proposal): boolean {
+/** Only a freeze gives a due proposal that is still waiting an explanation. */
+function waitsForFreeze({ state, why }: Proposal): boolean {
   return state === 'WAITING' && why !== '';
 }

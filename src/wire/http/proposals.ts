@@ -45,6 +45,10 @@ export const Proposal = z
     namespace: z.string(),
     state: z.enum(['WAITING', 'OUTDATED', 'TEMPORARY', 'PUBLISHED', 'EXPIRED', 'WITHDRAWN']),
     why: z.string(),
+    held: z
+      .boolean()
+      .optional()
+      .describe('A restore has stopped the schedule of this WAITING proposal, until it is resumed.'),
     rejectedBy: z.string().optional().describe('The reviewer who closed a WITHDRAWN proposal by rejecting it.'),
     changes: z.array(ProposedChange).readonly(),
     author: z.string(),

@@ -605,6 +605,7 @@ export const routes = {
     { reason: text, author, ...writeParams },
     Proposal,
   ),
+  'POST /proposals/{id}/resume': route('Resume a scheduled change that a restore has held', writeParams, Proposal),
   'POST /proposals/{id}/withdraw': route(
     'Withdraw a proposal, or revert a temporary change now',
     statusParams,

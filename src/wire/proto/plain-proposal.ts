@@ -29,6 +29,8 @@ export interface PlainProposal<Content> {
    */
   readonly state: (typeof proposalStates)[number];
   readonly why: string;
+  /** True if a restore or accepted data loss has stopped the schedule of this WAITING proposal, until it is resumed. */
+  readonly held?: boolean | undefined;
   /** The reviewer who closed a WITHDRAWN proposal by rejecting it. */
   readonly rejectedBy?: string | undefined;
   readonly changes: readonly PlainChange<Content>[];
@@ -63,6 +65,7 @@ export function plainProposal<Content>(
     namespace,
     state: proposalStates[proposal.state - 1] ?? 'WAITING',
     why,
+    held: proposal.held || undefined,
     rejectedBy: proposal.rejectedBy || undefined,
     changes: proposal.changes.map(({ namespace, key, deleted, derived, baseVersion, version, document }) => ({
       namespace,

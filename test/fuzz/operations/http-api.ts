@@ -189,6 +189,7 @@ export const httpApiOperations: readonly Operation[] = [
   ),
   call('POST /proposals', { body: { namespace, changes, at: '+90m', ...signed } }, ofDocument),
   call('POST /proposals/{id}/reject', { id: '$proposal', body: { reason: 'r' } }, { needs: [native.propose] }),
+  call('POST /proposals/{id}/resume', { id: '$proposal' }, { needs: [native.propose] }),
   call('POST /proposals/{id}/withdraw', { id: '$proposal', body: { reason: 'r' } }, { needs: [native.propose] }),
 
   call('POST /users', { body: { user: 'user-$n', roles: ['role-$n'] } }, { needs: [native.addRole] }),

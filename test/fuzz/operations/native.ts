@@ -270,6 +270,7 @@ export const nativeOperations: readonly Operation[] = [
   ),
   rpc('ProposalService/Propose', { changes: [change], at: '+1s', rollout: { steps: [{ count: 1 }] } }, ofDocument),
   rpc('ProposalService/Reject', { id: '$proposal', reason: 'r' }, { needs: [propose] }),
+  rpc('ProposalService/Resume', { id: '$proposal' }, { needs: [propose] }),
   rpc('ProposalService/Withdraw', { id: '$proposal', reason: 'r' }, { needs: [propose] }),
   rpc('ProposalService/List', { namespace }),
   setQuota,

@@ -3,9 +3,9 @@ import { KNOWN_LEVEL } from '../../../src/base/levels.js';
 import { revivedLines } from '../../../src/cli/commands/snapshot/revived-text.js';
 import { lockRoot, sessionRoot } from '../../../src/core/model/consul-keys.js';
 import { RevivedSurvey } from '../../../src/member/backup/revived.js';
-import { at, bytes, key, leaseId } from '../../core/machine/builders.js';
+import { at, bytes, key, leaseId, publish } from '../../core/machine/builders.js';
 import { Driver } from '../../core/machine/driver.js';
-import { begin, move } from '../../core/machine/release-builders.js';
+import { begin, changes, move } from '../../core/machine/release-builders.js';
 
 test('lists the locks that are held, each once', () => {
   const survey = new RevivedSurvey();
@@ -32,6 +32,28 @@ test('lists the locks that are held, each once', () => {
     '  key with a lease /patroni/leader',
     '  etcd lock or election jobs',
     '  Consul lock service/leader',
+  ]);
+});
+
+test('lists the changes that are scheduled', () => {
+  const [driver, survey] = [new Driver(), new RevivedSurvey()];
+  driver.level = KNOWN_LEVEL;
+  const apply = (command: Parameters<Driver['ok']>[0]): number => {
+    driver.ok(command, 'configPublish');
+    for (const { current } of driver.last?.changes.flatMap(({ changes }) => changes) ?? [])
+      survey.add({ kind: 'version', version: current });
+    return driver.machine.revision;
+  };
+  const propose = (name: string, atMs: number, untilMs = 0) => {
+    const terms = { atMs, untilMs, approvals: 0, override: '' };
+    return apply({ ...publish(changes({ [name]: 'x' })), kind: 'propose', terms, replaces: 0 });
+  };
+  const id = propose('scheduled', Date.UTC(2027, 0, 1));
+  propose('temporary', 0, 5);
+  apply({ kind: 'proposalMove', move: 'withdraw', id: propose('withdrawn', 5), names: [], author: '', reason: '' });
+  expect(revivedLines(survey.result)).toEqual([
+    expect.stringContaining('it holds 1 scheduled change'),
+    expect.stringMatching(`proposal ${id} in prod.*, due 2027-01-01.*: scheduled$`),
   ]);
 });
 

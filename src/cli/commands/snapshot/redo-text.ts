@@ -8,5 +8,6 @@ export function redoLines(savedAt: string | undefined): string[] {
     '  other documents: publish them again; programs keep lost versions in CACHE-FILE.lost-*, and "config sync" in ..quorate/lost-*',
     '  overrides: repeat "quorate service status", "drain" and "weight", and any freeze or evacuation; until then, instances that were taken out get traffic',
     '  tokens: create the newer tokens and users again, and revoke again those that were revoked, because they are valid now',
+    '  the audit/*.jsonl files in the old data directories list what was changed',
   ];
 }

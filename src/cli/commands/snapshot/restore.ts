@@ -44,7 +44,7 @@ A member with an old data directory cannot join it. Only a --drill copy needs an
 The members are those in the settings. Keys and documents with their versions are preserved, and
 leases keep their remaining time. At its start, the cluster skips ahead to revisions and versions that were never
 used, and compacts older revisions, so that running clients resync. Existing directories must be empty.
-Open releases are paused. The output lists them, and the locks that were held when the backup was saved.
+Open releases are paused, and scheduled changes are held. The output lists them, and the locks in the backup.
 Restore all members from the same file and with the same flags before starting any of them, either on one
 host or with --name on each host. With --join-file, only the first member is restored, and the others join it.
 The restored cluster delivers webhooks, runs health checks, queries Prometheus and replicates to Eureka peers. The

@@ -1,6 +1,6 @@
-/** Tells the operator which releases and locks a restore brings back. */
+/** Tells the operator which releases, scheduled changes and locks a restore brings back. */
 import type { Revived, RevivedLock } from '../../../member/backup/revived.js';
-import { counted, escapeControls } from '../../../terminal/output/table.js';
+import { counted, escapeControls, time } from '../../../terminal/output/table.js';
 
 const maxLines = 20;
 const lockNouns: Record<RevivedLock['kind'], string> = {
@@ -10,11 +10,18 @@ const lockNouns: Record<RevivedLock['kind'], string> = {
   lease: 'key with a lease',
 };
 
-export function revivedLines({ releases, locks }: Revived): string[] {
+export function revivedLines({ releases, proposals, locks }: Revived): string[] {
   return [
     ...section(
       `it pauses ${counted(releases.length, 'open release')}, which may have been aborted after the backup; canaries keep the new version until you run "quorate config abort" or "quorate config resume":`,
       releases.map(({ namespace, id, keys }) => `release ${id} in ${namespace}: ${keys.join(', ')}`),
+    ),
+    ...section(
+      `it holds ${counted(proposals.length, 'scheduled change')}, which may have been withdrawn after the backup; run "quorate config withdraw ID" or "quorate config resume ID" on each:`,
+      proposals.map(
+        ({ namespace, id, keys, author, atMs }) =>
+          `proposal ${id} in ${namespace}${author && ` by ${author}`}, due ${time(atMs)}: ${keys.join(', ')}`,
+      ),
     ),
     ...section(
       `it brings back ${counted(locks.length, 'lock')}, which may have changed hands after the backup; each is held until its lease or session ends:`,

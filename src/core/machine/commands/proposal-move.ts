@@ -1,5 +1,5 @@
 /**
- * State transitions of a proposal: approval, rejection, withdrawal, and reaching a scheduled time.
+ * State transitions of a proposal: approval, rejection, withdrawal, resumption, and reaching a scheduled time.
  */
 
 import { present } from '../../../base/assert.js';
@@ -8,6 +8,7 @@ import { need } from '../../model/grant.js';
 import { type Message, message, nested, storedAt } from '../../model/messages/message.js';
 import {
   authorOf,
+  isHeld,
   isUnpublished,
   nextTimeOf,
   type Proposal,
@@ -16,7 +17,7 @@ import {
 } from '../../model/proposal.js';
 import type { Publication } from '../../model/publication.js';
 import { undoOfPublication } from '../changes/undo-rules.js';
-import { isAmong, isReady, signatureOf } from '../config/approvals.js';
+import { isAmong, isReady, signatureOf, withoutLapsedApprovals } from '../config/approvals.js';
 import { callingUser } from '../config/attribution.js';
 import {
   pendingPublication,
@@ -39,6 +40,7 @@ import { asJson, type CommandType } from './command-type.js';
 
 export type ProposalMove =
   | { readonly move: 'approve' }
+  | { readonly move: 'resume' }
   | { readonly move: 'withdraw' | 'reject'; readonly author: string; readonly reason: string }
   /** `nowMs` is the wall-clock time that a majority of voters have reached. */
   | { readonly move: 'due'; readonly nowMs: number };
@@ -59,10 +61,18 @@ export type ProposalMoveCommand = ProposalMove & {
 /** The versions that were published, if any. */
 type Moved = number[] | ErrorResult;
 
+const levelOfMove: Readonly<Record<ProposalMove['move'], number>> = {
+  approve: since.first,
+  withdraw: since.first,
+  due: since.first,
+  reject: since.proposalRejection,
+  resume: since.heldProposals,
+};
+
 export const proposalMove: CommandType<'proposalMove', ProposalMoveCommand> = {
   // A proposal cannot exist below its feature level, so there is nothing to wait for.
   level: since.first,
-  levelOfFields: ({ move }) => (move === 'reject' ? since.proposalRejection : since.first),
+  levelOfFields: ({ move }) => levelOfMove[move],
   toMessage({ remerged, ...command }) {
     if (!remerged) return asJson.toMessage(command);
     // Omit the document names from the log: the merged changes may already fill the command, and only the submitting
@@ -81,7 +91,7 @@ export const proposalMove: CommandType<'proposalMove', ProposalMoveCommand> = {
     const missing = (verb: 'approve' | 'write') =>
       permissionsFor(verb, proposal).find((each) => !permissions.allows(each));
     if (move === 'approve' || move === 'reject') return missing('approve');
-    // An approver may also withdraw a proposal, but undoing a published one requires write permission.
+    // An approver may also withdraw or resume a proposal, but undoing a published one requires write permission.
     return proposal?.state !== 'TEMPORARY' && !missing('approve') ? undefined : missing('write');
   },
   validate(parts, command) {
@@ -91,6 +101,7 @@ export const proposalMove: CommandType<'proposalMove', ProposalMoveCommand> = {
   },
   scope(parts, command) {
     if (command.move === 'due') return scopes.waits;
+    if (command.move === 'resume') return publishesNothing;
     if (command.move !== 'approve') return scopes.rollback;
     const approval = approvalOf(parts, proposalOf(parts, command), command.remerged);
     return 'approved' in approval && isReady(parts, approval.approved)
@@ -117,6 +128,7 @@ function applyMove(parts: Parts, proposal: Proposal, command: ProposalMoveComman
   const { remerged } = command;
   if (command.move === 'approve') return approve(parts, proposal, remerged);
   if (command.move === 'due') return applyDue(parts, proposal, command.nowMs, remerged);
+  if (command.move === 'resume') return resume(parts, proposal);
   const who = signatureOf(parts)?.user ?? command.author;
   if (command.move === 'reject') return reject(parts, proposal, who, command.reason);
   const reason = message('withdrawn', who, command.reason);
@@ -132,7 +144,7 @@ function applyMove(parts: Parts, proposal: Proposal, command: ProposalMoveComman
 /** Returns true if the transition can publish or undo the proposal. */
 export function mayPublish(proposal: Proposal, how: ProposalMove): boolean {
   if (how.move === 'due') return how.nowMs >= nextTimeOf(proposal);
-  if (how.move === 'reject') return false;
+  if (how.move === 'reject' || how.move === 'resume') return false;
   return proposal.state === (how.move === 'approve' ? 'WAITING' : 'TEMPORARY');
 }
 
@@ -141,6 +153,14 @@ function reject(parts: Parts, proposal: Proposal, rejectedBy: string, reason: st
   if (!isUnpublished(proposal)) return proposalEnded(proposal);
   const cause = message('rejectedByReviewer', rejectedBy, reason);
   return saveProposal(parts, { ...proposal, state: 'WITHDRAWN', why: cause, rejectedBy });
+}
+
+/** Only ends the hold. The leader's timer publishes the proposal, with all the checks of a scheduled change. */
+function resume(parts: Parts, proposal: Proposal): Moved {
+  if (!isUnpublished(proposal)) return proposalEnded(proposal);
+  const obstacle = proposal.state === 'OUTDATED' ? proposal.why : parts.proposals.findConflict(proposal);
+  if (obstacle !== undefined) return outdated(proposal.id, obstacle);
+  return isHeld(proposal) ? saveProposal(parts, { ...proposal, heldAtMs: undefined, why: '' }) : [];
 }
 
 interface Approval {
@@ -161,7 +181,7 @@ function approve(parts: Parts, proposal: Proposal, remerged?: Remerged): Moved {
 
 function approvalOf(parts: Parts, proposal: Proposal, remerged?: Remerged): Approval | ErrorResult {
   const { auth } = parts;
-  const { id, authors, approvers } = proposal;
+  const { id, authors } = proposal;
   if (!auth.enabled) return reviewNeedsUsers();
   if (!isUnpublished(proposal)) return proposalEnded(proposal);
   const approver = signatureOf(parts);
@@ -170,10 +190,10 @@ function approvalOf(parts: Parts, proposal: Proposal, remerged?: Remerged): Appr
   if (isAmong(parts, approver, authors)) return cannotApprove(message('authorCannotApprove', approver.person, id));
   const publication = proposal.state === 'OUTDATED' ? proposal.why : pendingPublication(parts, proposal, remerged);
   if (typeof publication === 'string') return outdated(id, publication);
-  const approved = isAmong(parts, approver, approvers)
-    ? proposal
-    : { ...proposal, approvers: [...approvers, approver] };
-  if (approved !== proposal || isReady(parts, approved)) return { approved, publication };
+  const checked = withoutLapsedApprovals(parts, proposal);
+  const { approvers } = checked;
+  const approved = isAmong(parts, approver, approvers) ? checked : { ...checked, approvers: [...approvers, approver] };
+  if (approved !== checked || isReady(parts, approved)) return { approved, publication };
   return cannotApprove(message('alreadyApproved', approver.person, id));
 }
 

@@ -1,6 +1,6 @@
 /** Approval counting. Approvals are counted per person, not per user account. */
 import { since } from '../../../base/levels.js';
-import type { Proposal, Signature } from '../../model/proposal.js';
+import { type Proposal, permissionsFor, type Signature } from '../../model/proposal.js';
 import { personOf } from '../../model/users.js';
 import type { AuthTable } from '../auth/table.js';
 import type { Parts } from '../parts.js';
@@ -66,6 +66,23 @@ function hadShortName(auth: AuthTable, { user }: Signature, names: readonly stri
 
 export function approversOf(state: State, { authors, approvers }: Proposal): Signature[] {
   return approvers.filter((each, i) => !isAmong(state, each, [...authors, ...approvers.slice(0, i)]));
+}
+
+/**
+ * Returns the proposal without the approvals of users who have been deleted or may no longer approve it. A scheduled
+ * proposal that has all its approvals keeps them, because people leave.
+ */
+export function withoutLapsedApprovals(state: State, proposal: Proposal): Proposal {
+  const { auth, level } = state;
+  if (level < since.lapsedApprovals || !auth.enabled) return proposal;
+  if (!proposal.isDue && approversOf(state, proposal).length >= approvalsNeeded(state, proposal)) return proposal;
+  const needs = permissionsFor('approve', proposal);
+  const mayApprove = ({ id }: Signature): boolean => {
+    // IDs are never reused, so the next user of the name has another. Users do not expire, so the time is irrelevant.
+    const permissions = auth.permissionsOf(id, 0);
+    return needs.every((each) => permissions?.allows(each));
+  };
+  return { ...proposal, approvers: proposal.approvers.filter(mayApprove) };
 }
 
 /**

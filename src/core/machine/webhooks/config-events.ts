@@ -80,7 +80,9 @@ function proposalEvents(before: Proposal | undefined, proposal: Proposal, revisi
   const { id, author, comment, approvers, terms, state, why, changes } = proposal;
   const types: EventOf<'proposal'>['type'][] = [];
   if (!before) types.push('proposal.created');
-  else if (approvers.length > before.approvers.length) types.push('proposal.approved');
+  // The list may not grow, because an approval discards those that have lapsed.
+  else if (approvers.some((each) => !before.approvers.some(({ id }) => id === each.id)))
+    types.push('proposal.approved');
   if (state !== before?.state && state !== 'WAITING')
     types.push(state === 'PUBLISHED' && before?.state === 'TEMPORARY' ? 'proposal.kept' : proposalTypes[state]);
   return byNamespace(changes.filter(({ derived }) => !derived)).flatMap((group) => {

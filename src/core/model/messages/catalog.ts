@@ -160,6 +160,7 @@ export const catalog = {
     `a document in ${namespace} uses this layer, and ${namespace} is frozen until ${clockText(untilMs)} UTC`,
   notFrozen: (namespace: string) => `${namespace} is not frozen`,
   heldByFreeze: (namespace: string) => `it continues when the freeze of ${namespace} ends`,
+  heldAfterFork: () => 'the cluster went back to an earlier state, so this change may have been withdrawn since',
   healthyButFrozen: (finding: string) => `${finding}; the release does not advance while its namespace is frozen`,
   healthSignalRequired: (namespace: string) =>
     `a release policy of ${namespace} requires a health signal, so only canary analysis may advance a release; in an emergency, "config promote" and "config put" take --override`,

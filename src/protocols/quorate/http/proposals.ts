@@ -2,7 +2,7 @@ import { type ProposalResponse, proposalService } from '../../../wire/proto/gen/
 import { plainProposal } from '../../../wire/proto/plain-proposal.js';
 import { rolloutRequest } from '../../../wire/proto/plain-release.js';
 import { onGetProposal, onListProposals } from '../config/proposals/reads.js';
-import { onApprove, onPropose, onReject, onWithdraw } from '../config/proposals/writes.js';
+import { onApprove, onPropose, onReject, onResume, onWithdraw } from '../config/proposals/writes.js';
 import { changesFrom, documentJson } from './documents.js';
 import { authorOf, idFrom, readOf, written } from './fields.js';
 import { native, type RouteHandlers } from './router.js';
@@ -47,6 +47,12 @@ export const proposalRoutes = {
     proposalService.reject,
     onReject,
     (input, call) => ({ ...input, id: idFrom(input), author: authorOf(input, call) }),
+    proposalJson,
+  ),
+  'POST /proposals/{id}/resume': native(
+    proposalService.resume,
+    onResume,
+    (input) => ({ ...input, id: idFrom(input) }),
     proposalJson,
   ),
   'POST /proposals/{id}/withdraw': native(

@@ -121,6 +121,7 @@ export const httpRows: readonly Row[] = [
   row('POST /proposals/{id}/approve', approves, { id: '1' }, noProposal),
   row('POST /proposals/{id}/reject', approves, { id: '1' }, noProposal),
   row('POST /proposals/{id}/withdraw', writes, { id: '1' }, noProposal),
+  row('POST /proposals/{id}/resume', writes, { id: '1' }, noProposal),
   row(
     'POST /processes/{id}/poll',
     reads,

@@ -123,6 +123,7 @@ export const nativeRows: readonly Row[] = [
   grpc(proposalService.approve, approves, { id: 1 }, noProposal),
   grpc(proposalService.reject, approves, { id: 1 }, noProposal),
   grpc(proposalService.withdraw, writes, { id: 1 }, noProposal),
+  grpc(proposalService.resume, writes, { id: 1 }, noProposal),
   grpc(configService.publish, [...reads, 'config write test/b'], {
     changes: [{ namespace: 'test', key: 'b', put: { value } }],
     preconditions: [{ ...document, version: 1 }],

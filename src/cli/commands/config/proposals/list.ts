@@ -46,5 +46,6 @@ function tableOf(proposals: readonly Proposal[]): string {
 function rowOf(proposal: Proposal): Cell[] {
   const { id, state, approvers, approvalsNeeded, override, atMs = 0, untilMs = 0, author } = proposal;
   const approvals = approvalsNeeded > 0 ? `${approvers.length} of ${approvalsNeeded}` : override && 'override';
-  return [id, state, documentsText(proposal), approvals, time(atMs), time(untilMs), author];
+  const status = proposal.held ? `${state} (held)` : state;
+  return [id, status, documentsText(proposal), approvals, time(atMs), time(untilMs), author];
 }

@@ -29,6 +29,8 @@ export function proposalText(proposal: Proposal): string {
     override: proposal.override,
     approved: proposal.approvers.join(', '),
     approve: state === 'WAITING' && missing(proposal) > 0 && `quorate config approve ${id}`,
+    resume: proposal.held && `quorate config resume ${id}`,
+    withdraw: proposal.held && `quorate config withdraw ${id}`,
     renew: state === 'OUTDATED' && `quorate config propose --renew ${id}`,
   };
   const lines = Object.entries(facts).flatMap(([name, text]) => (text ? `  ${`${name}:`.padEnd(11)}${text}` : []));
@@ -46,6 +48,7 @@ function missing({ approvalsNeeded, approvers }: Proposal): number {
 
 function stateText(proposal: Proposal): string {
   const { state, changes, rollout, revision } = proposal;
+  if (proposal.held) return 'is held';
   if (state === 'WAITING' && proposal.why) return 'is postponed';
   if (state === 'WAITING')
     return `is waiting for ${missing(proposal) > 0 ? counted(missing(proposal), 'approval') : 'its scheduled time'}`;

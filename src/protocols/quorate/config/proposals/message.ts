@@ -1,7 +1,7 @@
-import { approvalsNeeded, approversOf } from '../../../../core/machine/config/approvals.js';
+import { approvalsNeeded, approversOf, withoutLapsedApprovals } from '../../../../core/machine/config/approvals.js';
 import { need } from '../../../../core/model/grant.js';
 import { displayText } from '../../../../core/model/messages/display.js';
-import { isUnpublished, type Proposal, proposerOf } from '../../../../core/model/proposal.js';
+import { isHeld, isUnpublished, type Proposal, proposerOf } from '../../../../core/model/proposal.js';
 import type { Access } from '../../../../server/call/access.js';
 import { rolloutMessage } from '../../../../validation/rollout.js';
 import { ProposalState } from '../../../../wire/proto/gen/quorate/v1/ProposalState.js';
@@ -18,6 +18,7 @@ export function proposalMessage(call: Access, proposal: Proposal, detail: Detail
   // proposal is not marked outdated until it comes due.
   const overtaken = state === 'WAITING' || state === 'TEMPORARY' ? machine.proposals.findConflict(proposal) : undefined;
   const isPending = isUnpublished(proposal);
+  const approvers = isPending ? approversOf(machine, withoutLapsedApprovals(machine, proposal)) : proposal.approvers;
   return {
     id,
     namespace,
@@ -30,7 +31,7 @@ export function proposalMessage(call: Access, proposal: Proposal, detail: Detail
     atMs: terms.atMs,
     untilMs: terms.untilMs,
     authors: proposal.authors.map(({ user }) => user),
-    approvers: (isPending ? approversOf(machine, proposal) : proposal.approvers).map(({ user }) => user),
+    approvers: approvers.map(({ user }) => user),
     approvalsNeeded: isPending ? approvalsNeeded(machine, proposal) : terms.approvals,
     override: terms.override,
     rollout: terms.plan && rolloutMessage(terms.plan),
@@ -38,6 +39,7 @@ export function proposalMessage(call: Access, proposal: Proposal, detail: Detail
     commit: proposal.commit,
     rejectedBy: proposal.rejectedBy,
     token: proposal.madeBy?.[0]?.token,
+    held: isHeld(proposal) && !overtaken,
   };
 }
 

@@ -146,11 +146,20 @@ export function onWithdraw(request: WithdrawRequest, call: ProposalCall): void {
   const { author, reason } = request;
   checkLabel(author, 'author');
   checkLabel(reason, 'reason');
+  requireWriterOrApprover(call);
+  move(request, { move: 'withdraw', author, reason }, call);
+}
+
+export function onResume(request: ApproveRequest, call: ProposalCall): void {
+  requireWriterOrApprover(call);
+  move(request, { move: 'resume' }, call);
+}
+
+function requireWriterOrApprover(call: ProposalCall): void {
   const approverPermissions = permissionsFor('approve', undefined);
   call.require(
     ...(call.caller.denialOf(approverPermissions) ? permissionsFor('write', undefined) : approverPermissions),
   );
-  move(request, { move: 'withdraw', author, reason }, call);
 }
 
 export function onReject(request: WithdrawRequest, call: ProposalCall): void {

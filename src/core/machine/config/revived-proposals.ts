@@ -1,0 +1,19 @@
+import { since } from '../../../base/levels.js';
+import { message } from '../../model/messages/message.js';
+import { isHeld, isScheduled } from '../../model/proposal.js';
+import type { Parts } from '../parts.js';
+
+/**
+ * Holds the scheduled proposals after a fork. The abandoned era may have withdrawn them, or removed their authors.
+ * Temporary changes are still reverted.
+ */
+export function holdRevivedProposals({ level, proposals, keys }: Parts, atMs: number): void {
+  if (level < since.heldProposals) return;
+  for (const { id, isOpen } of proposals.heads().reverse()) {
+    const proposal = isOpen ? proposals.get(id) : undefined;
+    if (!proposal || !isScheduled(proposal) || isHeld(proposal)) continue;
+    // Without `isDue`, no approval publishes it. Once it is resumed, the leader finds again that its time has come.
+    proposals.write({ ...proposal, isDue: false, heldAtMs: atMs, why: message('heldAfterFork') });
+    keys.commit();
+  }
+}
