@@ -298,8 +298,8 @@ export const reasons = {
   NAMESPACE_FROZEN: Code.FAILED_PRECONDITION,
   /**
    * The namespace to remove has instances, consumers, an open release, or layers that other namespaces use.
-   * @action End what the message names, and try again.
-   * @metadata `namespace`
+   * @action End what the message names, and try again. If `erased` is set, the removal had already begun.
+   * @metadata `namespace`, `erased` and `remaining` (numbers of documents)
    */
   NAMESPACE_IN_USE: Code.FAILED_PRECONDITION,
   /**

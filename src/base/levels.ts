@@ -263,6 +263,8 @@ export const since = {
   heldProposals: 22,
   /** Each approval discards the earlier ones whose approvers have since lost the permission. */
   lapsedApprovals: 22,
+  /** A removed namespace is compacted before its name can have a new owner, and its services start without a past. */
+  namespaceHandover: 22,
 } as const;
 
 /** The highest feature level that this version supports. */

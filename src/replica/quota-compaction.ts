@@ -51,7 +51,7 @@ export class QuotaCompaction {
     if (now < this.nextReport) return;
     this.nextReport = now + 1_000;
     const logged: typeof this.logged = new Map();
-    for (const floor of machine.floors.all()) {
+    for (const floor of machine.floors.all(({ isRemoval }) => !isRemoval)) {
       const { scope, name, part, revision } = floor;
       const known = this.logged.get(nameOfHistory(floor));
       const isNews = !known || (revision > known.revision && now - known.at >= logEveryMs);

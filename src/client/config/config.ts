@@ -331,7 +331,7 @@ export class ConfigClient {
 
   /**
    * Permanently removes a namespace and everything in it, including documents that are not deleted. Requires the
-   * `admin` permission.
+   * `admin` permission. If it fails partway, the error's `metadata.erased` is set, and another call finishes it.
    * @throws QuorateError NAMESPACE_IN_USE, NAMESPACE_FROZEN
    */
   removeNamespace(namespace: string, options?: RemoveNamespaceOptions): Promise<NamespaceContents> {

@@ -70,6 +70,8 @@ export class ConfigDocument {
   declare readonly commit?: string;
   /** The version that this one restores. Absent unless this version is a rollback. */
   declare readonly rollbackTo?: number;
+  /** True if the document had no earlier version. Its number can be above 1. Only `history` sets this. */
+  declare readonly first?: true;
   /** The comment that this version was published with. */
   readonly comment: string;
   /** The layers that the value was merged from, lowest precedence first. Absent if the document has no layers. */
@@ -103,6 +105,7 @@ export class ConfigDocument {
     if (document.user) this.user = document.user;
     if (document.commit) this.commit = document.commit;
     if (document.rollbackTo) this.rollbackTo = document.rollbackTo;
+    if (document.first) this.first = true;
     this.comment = document.comment;
     if (document.layers?.length)
       this.layers = document.layers.map(({ namespace, key, version }) => ({ namespace, key, version }));

@@ -1,3 +1,6 @@
+import { interruptedRemoval } from '../../base/documents/interrupted-removal.js';
+import { QuorateError } from '../../base/errors.js';
+import { limits } from '../../base/limits.js';
 import { configService, type RemoveNamespaceResponse } from '../../wire/proto/gen/quorate.js';
 import { flag, text } from '../checks.js';
 import type { Connection } from '../connection/connection.js';
@@ -40,7 +43,35 @@ export async function removeNamespace(
   options: RemoveNamespaceOptions = {},
 ): Promise<NamespaceContents> {
   const request = { namespace: text(namespace, 'namespace'), dryRun: flag(options.dryRun ?? false, 'dryRun') };
-  const first = await connection.unary(procedure, request, options);
-  for (let { more } = first; more; ) ({ more } = await connection.unary(procedure, request, options));
-  return first.contents;
+  // A request that fails over reports only what its first attempt has left, so the contents need a request of their own.
+  const { contents } = await connection.unary(procedure, { ...request, dryRun: true }, options);
+  if (request.dryRun) return contents;
+  let completed = 0;
+  try {
+    while ((await connection.unary(procedure, request, options)).more) completed++;
+  } catch (thrown) {
+    throw thrown instanceof QuorateError && contents.exists
+      ? withProgress(thrown, namespace, contents, completed)
+      : thrown;
+  }
+  return contents;
+}
+
+/** @param completed the number of requests that have removed their share of the documents */
+function withProgress(
+  error: QuorateError,
+  namespace: string,
+  before: NamespaceContents,
+  completed: number,
+): QuorateError {
+  const total = before.documents + before.deletedDocuments;
+  const [inLast, remaining] = [countOf(error.metadata.erased), countOf(error.metadata.remaining)];
+  const confirmed = completed * limits.purgedDocumentsPerCall + (inLast ?? 0);
+  const erased = Math.max(confirmed, total - (remaining ?? total));
+  const isUntouched = erased === 0 && inLast === undefined && remaining !== undefined;
+  return isUntouched ? error : interruptedRemoval(error, namespace, { erased, remaining, total });
+}
+
+function countOf(digits = ''): number | undefined {
+  return /^\d{1,15}$/.test(digits) ? Number(digits) : undefined;
 }

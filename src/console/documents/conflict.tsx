@@ -20,7 +20,7 @@ export function conflictTitle({ author, user, deleted, version }: Version): stri
 /** Resolves an edit conflict. Continuing publishes nothing; it opens a review against the newer version. */
 export function Conflict({ draft, newest, reason }: { draft: Draft; newest: Version; reason: string | undefined }) {
   const before = draft.base?.content ?? noContent;
-  const isOnlyOne = newest.version === (draft.base?.version ?? 0) + 1;
+  const isOnlyOne = draft.base ? newest.version === draft.base.version + 1 : newest.first;
   const other = (isOnlyOne && byline(newest)) || 'others';
   const mine = useChange(before, isSecret(draft) ? secretContent : draft.content, 'you');
   const theirs = useChange(before, newest.content, other);

@@ -212,7 +212,7 @@ function VersionChange(props: {
 function effectOf(chosen: Version, previous: Version | undefined, lines: number): string {
   if (chosen.deleted) return 'deleted the document';
   if (chosen.rollbackTo) return `rolled back to version ${chosen.rollbackTo}`;
-  if (chosen.version === 1 || previous?.deleted) return 'created the document';
+  if (chosen.first || previous?.deleted) return 'created the document';
   if (!previous) return 'has no earlier version to compare with';
   return lines > 0 ? `changed ${count(lines, 'line')}` : `replaced version ${previous.version}`;
 }

@@ -30,7 +30,7 @@ export function KeyDetails({ of }: { of: Bytes }) {
       {live.data && <Actions {...live.data} onDelete={() => setDeleting(live.data)} />}
       {deleting && <DeleteKey seen={deleting} onClose={() => setDeleting(undefined)} />}
       {live.data ? <Facts {...live.data} /> : !live.error && <Loading what="the key" />}
-      {live.data && live.data.current.version > 1 && <Earlier {...live.data} />}
+      {live.data && hasChanged(live.data.current) && <Earlier {...live.data} />}
     </Section>
   );
 }
@@ -74,12 +74,17 @@ function Facts({ current, consul, writes }: Details) {
       <Fact name="Created">
         <When revision={current.createRevision} writes={writes} />
       </Fact>
-      <Fact name="Changed">{current.version > 1 && <When revision={current.revision} writes={writes} />}</Fact>
+      <Fact name="Changed">{hasChanged(current) && <When revision={current.revision} writes={writes} />}</Fact>
       <Fact name="Written by">
         {writer && `${writer.user || writer.via}, via ${writer.protocol} from ${writer.from}`}
       </Fact>
     </dl>
   );
+}
+
+/** The version does not tell, because that of a service's settings can start above 1. */
+function hasChanged({ revision, createRevision }: Details['current']): boolean {
+  return revision > createRevision;
 }
 
 function expiryText({ neverExpires, remainingMs, ttlMs }: Lease): string {
@@ -88,7 +93,8 @@ function expiryText({ neverExpires, remainingMs, ttlMs }: Lease): string {
 
 function Earlier({ current, earlier, writes }: Details) {
   const all = current.version - 1;
-  const extent = earlier.length < all && `${earlier.length} of ${number(all)}; compaction removes old ones`;
+  const isComplete = earlier.at(-1)?.revision === current.createRevision;
+  const extent = !isComplete && `${earlier.length} of ${number(all)}; compaction removes old ones`;
   return (
     <Section title="Previous values" beside={<span class="faint small">{extent}</span>}>
       <ol class="log">

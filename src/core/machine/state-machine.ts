@@ -65,6 +65,7 @@ import { checkRevision, keysChangedIn, keysOf, lastChangeIn, rangeOf } from './k
 import { expire } from './leases/expiry.js';
 import { LeaseTable } from './leases/leases.js';
 import { type Resumption, ResumptionTable } from './leases/resumption.js';
+import { compactReused } from './namespaces/handover.js';
 import { RemovedVersions } from './namespaces/removed-versions.js';
 import { OriginTable } from './origins.js';
 import type { Parts } from './parts.js';
@@ -413,6 +414,7 @@ export class StateMachine {
     // For the same reason, expiry's last step is repeated.
     if (parts.level >= since.sweptRecovery) parts.services.endBatch(parts.clock);
     // Nothing below writes a key. The limit sees all the new revisions, and the scrub starts on what it compacts.
+    compactReused(parts, this.journal.changes);
     if (parts.level >= since.quotaCeilings) limitHistory(parts, this.journal.changes);
     this.compaction.scrub(batch.index, this.nextFloor);
     this.keys.pending.endBatch(batch.index);

@@ -49,7 +49,7 @@ export async function candidatesOf(
     // These have no revision of their own, but that of the write before them.
     const revision = stored.revision + Number(stored.kind === 'access' || stored.kind === 'quota');
     if (revision > declined.revision) return true;
-    const entry = relations.of(at, stored) && visiblePart(stored, viewer);
+    const entry = relations.of(at, stored) && visiblePart(changeLog, stored, viewer);
     const relation = entry && relations.of(at, entry);
     if (!relation) return true;
     const role = isSymptom(entry) ? 'symptom' : roleOf({ ...entry, isUndo: changeLog.isUndo(entry) }, revision > onset);

@@ -74,7 +74,7 @@ export class ChangeReader {
     const view = new TimelineView(changeLog, viewer);
     const visit = (stored: ChangeEntry): boolean => {
       if (stored.id <= afterId) return false;
-      const entry = matches(stored) && visiblePart(stored, viewer);
+      const entry = matches(stored) && visiblePart(changeLog, stored, viewer);
       // A release must match through a document that the viewer may read.
       if (!entry || !matches(entry)) return true;
       more = changes.length >= limit || characters > pageCharacters || examined++ >= searchLimits.perPage;

@@ -35,7 +35,9 @@ export class TimelineView {
   }
 
   private visibleGroup(entry: ChangeEntry): VisibleGroup {
-    const all = this.log.groupOf(entry).map((stored) => ({ stored, visible: visiblePart(stored, this.viewer) }));
+    const all = this.log
+      .groupOf(entry)
+      .map((stored) => ({ stored, visible: visiblePart(this.log, stored, this.viewer) }));
     // The commit does not contain the dependents of its layers, and a missing subject would give them away.
     const named = all.filter(({ stored }) => !('layers' in stored));
     const isReadable = ({ stored, visible }: (typeof all)[number]) =>

@@ -1,5 +1,9 @@
-/** An entry is visible to the callers that may read what it changed. */
+/**
+ * An entry is visible to the callers that may read what it changed. Once its namespace is removed, only administrators
+ * see it, because the name may have a new owner.
+ */
 import { QuorateError } from '../../base/errors.js';
+import type { ChangeLogView } from '../../core/machine/changes/change-log.js';
 import type { ChangeEntry } from '../../core/model/change-entry.js';
 import { coveredBy } from '../../core/model/config-schema.js';
 import { need } from '../../core/model/grant.js';
@@ -11,7 +15,12 @@ import { policyFields } from './changed-fields.js';
 export type Viewer = Pick<Permissions, 'allows'>;
 
 /** Returns the entry without the documents that the viewer may not read, or undefined if nothing is left. */
-export function visiblePart(entry: ChangeEntry, viewer: Viewer): ChangeEntry | undefined {
+export function visiblePart(log: ChangeLogView, entry: ChangeEntry, viewer: Viewer): ChangeEntry | undefined {
+  const part = readablePart(entry, viewer);
+  return part && (viewer.allows(need.admin) || !log.wasRemovedAfter(entry)) ? part : undefined;
+}
+
+function readablePart(entry: ChangeEntry, viewer: Viewer): ChangeEntry | undefined {
   if (entry.kind !== 'release') return isVisible(entry, viewer) ? entry : undefined;
   const documents = entry.documents.filter(({ key }) => viewer.allows(need.document('read', entry.namespace, key)));
   return documents.length > 0 ? { ...entry, documents } : undefined;
@@ -55,7 +64,7 @@ export function requireEntry(
   id: number,
 ): ChangeEntry {
   const entry = machine.changeLog.get(id);
-  const visible = entry && visiblePart(entry, permissions);
+  const visible = entry && visiblePart(machine.changeLog, entry, permissions);
   if (visible) return visible;
   throw new QuorateError('CHANGE_NOT_FOUND', `the timeline has no entry ${id} that you may read`, { id: String(id) });
 }

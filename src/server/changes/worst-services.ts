@@ -31,13 +31,16 @@ const tiers = {
 export async function worstServices(log: ChangeLogView, viewer: Viewer, filter: ServiceName): Promise<Degraded[]> {
   const nowMs = Date.now();
   const worst: (Rank & { readonly service: Degraded })[] = [];
-  const examine = ({ namespace, service, usable, instances }: UsablePoint): undefined => {
+  const examine = ({ namespace, service, usable, instances, atMs, lastRevision }: UsablePoint): undefined => {
     if (!viewer.allows(need.service('read', namespace, service))) return;
+    // The removal of its namespace makes the end of a service a planned one, however its instances left.
+    const isFormer = lastRevision <= log.removedAt(namespace);
+    if (isFormer && !(viewer.allows(need.admin) && mayRank(atMs, false, 'planned'))) return;
     // A service that changes during the scan may have a newer point, but is not visited again.
-    const points = log.pointsOf(namespace, service);
+    const points = log.pointsOf(namespace, service, isFormer ? 0 : undefined);
     const decline = declineOf(points, nowMs);
     if (!decline) return;
-    const cause = log.causeOf(points) ?? 'unknown';
+    const cause = isFormer ? 'planned' : (log.causeOf(points) ?? 'unknown');
     const removed = instances === 0 && cause === 'planned';
     const found = {
       tier: tiers[instances === 0 ? 'gone' : 'listed'][cause],

@@ -1,9 +1,10 @@
 /** Removes a namespace, in commands of bounded size. */
+import { interruptedRemoval } from '../../base/documents/interrupted-removal.js';
+import { QuorateError } from '../../base/errors.js';
+import { since } from '../../base/levels.js';
 import { limits } from '../../base/limits.js';
-import { wallNow } from '../../base/wall-clock.js';
 import type { RemoveNamespaceCommand } from '../../core/machine/commands/remove-namespace.js';
 import { asError } from '../../core/machine/failure.js';
-import { heldBy } from '../../core/machine/gate.js';
 import { hasRecords, quotasOfNamespace } from '../../core/machine/namespaces/contents.js';
 import type { StateMachine } from '../../core/machine/state-machine.js';
 import { type DocumentName, fullName } from '../../core/model/config-keys.js';
@@ -21,16 +22,28 @@ export async function removeNamespace<Res>(
 ): Promise<NamespaceContents & { readonly more: boolean }> {
   await waitUntilSupported(call, 'removeNamespace');
   await readBarrier(call);
-  const frozen = heldBy({ rules: call.machine.rules, wallMs: wallNow() }, [{ namespace }]);
-  if (frozen) throw asError(frozen);
   const survey = await surveyNamespace(call, namespace);
-  await checkRemovable(call, namespace, survey);
+  const total = survey.histories.size;
+  await checkRemovable(call, namespace, survey).catch((thrown: unknown) => {
+    throw thrown instanceof QuorateError ? withRemaining(thrown, total) : thrown;
+  });
   const contents = contentsOf(call.machine, namespace, survey);
-  if (dryRun || !contents.exists) return { ...contents, more: false };
+  if (dryRun || !(contents.exists || hasPast(call.machine, namespace))) return { ...contents, more: false };
 
   call.caller.groupWrites();
-  const run = (step: Pick<RemoveNamespaceCommand, 'documents' | 'finish'>) =>
-    execute(call, { kind: 'removeNamespace', namespace, ...step }, '');
+  let [steps, erased] = [0, 0];
+  const run = async (step: Pick<RemoveNamespaceCommand, 'documents' | 'finish'>): Promise<void> => {
+    const { result } = await execute(call, { kind: 'removeNamespace', namespace, ...step }, '');
+    if (result.kind === 'error') {
+      const error = asError(result);
+      const remaining = total - erased;
+      throw steps > 0
+        ? interruptedRemoval(error, namespace, { erased, remaining, total })
+        : withRemaining(error, total);
+    }
+    steps++;
+    erased += step.documents.length;
+  };
   const keys = dependentsFirst(call.machine, namespace, [...survey.histories.keys()]);
   const more = keys.length > limits.purgedDocumentsPerCall;
   const batches = inBatches(keys.slice(0, limits.purgedDocumentsPerCall), survey.histories);
@@ -41,6 +54,16 @@ export async function removeNamespace<Res>(
   await run({ documents: last, finish });
   while (hasRecords(call.machine.usage, namespace)) await run({ documents: [], finish });
   return { ...contents, more };
+}
+
+/** Instances that came and went leave nothing stored, but the next owner of the name must not see them either. */
+function hasPast({ level, changeLog }: StateMachine, namespace: string): boolean {
+  return level >= since.namespaceHandover && changeLog.hasPast(namespace);
+}
+
+/** From this count, a client can tell how far its earlier requests got, even one that had no response. */
+function withRemaining({ reason, message, metadata }: QuorateError, documents: number): QuorateError {
+  return new QuorateError(reason, message, { ...metadata, remaining: String(documents) });
 }
 
 function contentsOf(machine: StateMachine, namespace: string, survey: Survey): NamespaceContents {

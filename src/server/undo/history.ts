@@ -1,9 +1,9 @@
 /** Finds the earlier state of a document in its history. Only stable versions count. */
 import type { StepMeter, Steps } from '../../base/async/steps.js';
 import { differsOnlyByLayers } from '../../core/machine/config/proposal-table.js';
-import { KEPT_UNDER_PRESSURE } from '../../core/machine/quotas/publication-quota.js';
 import type { StateMachine } from '../../core/machine/state-machine.js';
 import type { ConfigVersion, DocumentName } from '../../core/model/config-keys.js';
+import { firstVersionOf } from '../config/first-version.js';
 
 /** A retained version, which may be a deletion; the time before the first version; or a version that was pruned. */
 export type Earlier = ConfigVersion | 'none' | 'pruned';
@@ -68,10 +68,9 @@ export function hasSameOwnContent(current: ConfigVersion, earlier: ConfigVersion
   return current.sha256 === earlier.sha256 || current.rollbackTo === earlier.version;
 }
 
-/** A history can also start above version 1 after a purge or a restore, but only a long one has been pruned. */
 function beforeHistory(machine: StateMachine, name: DocumentName): 'none' | 'pruned' {
-  const [oldest] = machine.documents.keptVersions(name.namespace, name.key);
-  return oldest === 1 || stableVersions(machine, name).length < KEPT_UNDER_PRESSURE ? 'none' : 'pruned';
+  const isEmpty = machine.documents.keptVersions(name.namespace, name.key).length === 0;
+  return isEmpty || firstVersionOf(machine, name) !== undefined ? 'none' : 'pruned';
 }
 
 function stableVersions({ documents }: StateMachine, { namespace, key }: DocumentName): number[] {

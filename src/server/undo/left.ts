@@ -75,7 +75,7 @@ export async function leftSince(
   await scan(changeLog.before(), (stored) => {
     const { namespace } = stored;
     if (stored.atMs <= atMs || (namespace !== '' && namespace !== selection.namespace) || isEffect(stored)) return;
-    const entry = visiblePart(stored, call.permissions);
+    const entry = visiblePart(changeLog, stored, call.permissions);
     if (!entry || covers(selection, entry)) return;
     if (entry.kind === 'release') {
       // A promoted release has an entry for each document, and an aborted one has left nothing.

@@ -40,7 +40,8 @@ export class RecentRollbacks {
     const scopes = others.map((each) => ('service' in each ? `${each.namespace}/${each.service}` : each.namespace));
     await scan(machine.changeLog.recent(recent.nowMs - RECENT_ROLLBACK_MS, scopes), (entry) => {
       const subject = subjectOf(entry);
-      if (visiblePart(entry, permissions) && wanted.delete(subject)) recent.newest.set(subject, entry);
+      if (visiblePart(machine.changeLog, entry, permissions) && wanted.delete(subject))
+        recent.newest.set(subject, entry);
       return wanted.size > 0;
     });
     return recent;

@@ -48,7 +48,9 @@ async function discardedBy(machine: StateMachine, { documents, aborts }: Targets
   await scan(machine.changeLog.before(), (entry) => {
     if (entry.kind === 'release' && entry.action === 'started' && releases.delete(entry.release)) found.push(entry);
     const state = entry.kind === 'document' && open.get(fullName(entry));
-    if (state && entry.version <= state.ancestor) {
+    // The ancestry ends where the namespace was removed, although the version numbers continue.
+    if (state && machine.changeLog.wasRemovedAfter(entry)) open.delete(fullName(entry));
+    else if (state && entry.version <= state.ancestor) {
       const { restores, action } = state.target;
       const back = entry.undoesCreation ? 0 : entry.rollbackTo;
       const counts = action === 'merge' ? entry.layers : !hasNoOwnChange(machine, entry);

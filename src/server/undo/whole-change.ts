@@ -29,7 +29,7 @@ export function* restOfChanges(call: Access, entries: readonly ChangeEntry[]): S
   const rest: ChangeEntry[] = [];
   for (const entry of new Map(entries.map((each) => [groupIdOf(each), each])).values())
     for (const stored of changeLog.groupOf(entry)) {
-      const each = !ids.has(stored.id) && visiblePart(stored, call.permissions);
+      const each = !ids.has(stored.id) && visiblePart(changeLog, stored, call.permissions);
       if (!each || isEffect(each) || changeLog.undoneBy(stored)) continue;
       if (each.kind === 'release' ? releases.has(each.release) : wholeReleases.has(releaseOf(each) ?? 0)) continue;
       if (each.kind !== 'document' || !hasNoOwnChange(call.machine, each)) rest.push(each);

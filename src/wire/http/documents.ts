@@ -13,6 +13,10 @@ export const DocumentSummary = z
       .describe(
         'The canary release that this version belongs to, if it is in progress or was rolled back. Absent for a stable version.',
       ),
+    first: z
+      .boolean()
+      .optional()
+      .describe('In a history: the document had no earlier version. Its number can be above 1.'),
     deleted: z.boolean().describe('This version records a deletion.'),
     contentType: z.string(),
     size: count,

@@ -34,9 +34,10 @@ function withoutRestore(result: unknown): unknown {
   return { ...result, body: { ...result.body, changes } };
 }
 
-/** A restore pauses the running releases, which rewrites their records. */
+/** A restore pauses the running releases and holds the scheduled proposals, which rewrites their records. */
 export function withReleasesPaused<Value>(value: Value): Value {
-  const isRecordKey = (key: unknown) => typeof key === 'string' && key.startsWith('/quorate/release/');
+  const isRecordKey = (key: unknown) =>
+    typeof key === 'string' && /^\/quorate\/(release\/|proposal\/[^/]+\/\d+$)/.test(key);
   const visit = (item: unknown): unknown => {
     if (Array.isArray(item))
       return isRecordKey(item[0])
@@ -44,6 +45,10 @@ export function withReleasesPaused<Value>(value: Value): Value {
         : item.map(visit);
     if (!isRecord(item)) return item;
     if (isRecord(item.key) && isRecordKey(item.key.text)) return { key: item.key };
+    if (item.state === 'WAITING' && 'approvers' in item && item.atMs) {
+      const { why, ...unchanged } = item;
+      return unchanged;
+    }
     if (item.state !== 'RUNNING' || !('byGuard' in item))
       return Object.fromEntries(Object.entries(item).map(([field, each]) => [field, visit(each)]));
     const { movedAtMs, movedBy, movedByUser, why, ...unchanged } = item;

@@ -4,6 +4,7 @@ import { since } from '../../../src/base/levels.js';
 import { seededRandom } from '../../../src/base/random.js';
 import type { Command } from '../../../src/core/machine/commands/all.js';
 import type { StateMachine } from '../../../src/core/machine/state-machine.js';
+import { configKey } from '../../../src/core/model/config-keys.js';
 import { at, compact, document, publish, putService, register } from './builders.js';
 import { move, ReleaseDriver } from './release-builders.js';
 
@@ -30,10 +31,16 @@ class RemovalDriver extends ReleaseDriver {
   }
 }
 
-it.each([1, 2, 3])('seed %i: nothing remains, no version repeats, and a restart agrees', (seed) => {
+it.each([
+  [1, since.namespaceRemoval],
+  [2, since.namespaceRemoval],
+  [3, since.namespaceRemoval],
+  [4, since.namespaceHandover],
+  [5, since.namespaceHandover],
+])('seed %i at level %i: nothing remains, no version repeats, and a restart agrees', (seed, level) => {
   const random = seededRandom(seed);
   const pick = <T>(items: readonly T[]) => items[Math.floor(random() * items.length)] as T;
-  const driver = new RemovalDriver();
+  const driver = Object.assign(new RemovalDriver(), { level });
   const { machine } = driver;
   // One name is a prefix of another.
   const [namespaces, keys] = [
@@ -78,8 +85,23 @@ it.each([1, 2, 3])('seed %i: nothing remains, no version repeats, and a restart 
     const restarted = driver.rebuilt();
     expect(nextVersions(restarted)).toEqual(nextVersions(machine));
     expect(documentsOf(restarted, namespace).sort()).toEqual(documentsOf(machine, namespace).sort());
+    expect(restarted.floors.all()).toEqual(machine.floors.all());
     expect(restarted.rules.settingsOf(namespace)).toEqual(machine.rules.settingsOf(namespace));
   }
+});
+
+it.each([
+  [since.namespaceRemoval, false],
+  [since.namespaceHandover, true],
+])('at level %i, a name that is used again after a restart has lost its old revisions: %s', (level, isCompacted) => {
+  const driver = Object.assign(new RemovalDriver(), { level });
+  driver.put('pr/a');
+  driver.ok(driver.removal('pr'), 'ok');
+  const { revision } = driver.machine;
+  Object.assign(driver, { machine: driver.rebuilt() });
+  driver.put('pr/b');
+  expect(driver.machine.compactedIn(configKey('pr', 'a'))).toBe(isCompacted ? revision : 0);
+  expect(driver.machine.compactedIn(configKey('pr-1', 'a'))).toBe(0);
 });
 
 it('the documents of an existing namespace still start at 1', () => {

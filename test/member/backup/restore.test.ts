@@ -2,11 +2,15 @@ import { mkdtemp, readdir, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
+import { since } from '../../../src/base/levels.js';
 import { wasLossAccepted } from '../../../src/core/raft/accepted-loss.js';
 import { restoreSnapshot } from '../../../src/member/backup/restore.js';
 import { writeSnapshot } from '../../../src/member/backup/write.js';
 import { parseSettings } from '../../../src/member/settings/settings.js';
 import { LevelStore } from '../../../src/storage/leveldb.js';
+import { publish } from '../../core/machine/builders.js';
+import { Driver } from '../../core/machine/driver.js';
+import { changes } from '../../core/machine/release-builders.js';
 import { identity, onePut, write } from '../../storage/samples.js';
 import { MemoryDisk, MemoryStore } from '../../support/memory-store.js';
 
@@ -16,10 +20,10 @@ beforeEach(async () => {
 });
 afterEach(() => rm(directory, { recursive: true, force: true }));
 
-async function save(file: string): Promise<void> {
+async function save(file: string, applied = [onePut(1), onePut(2)]): Promise<void> {
   const store = new MemoryStore(new MemoryDisk(), { onFatal: (error) => expect.fail(String(error)) });
   await store.open(identity);
-  await write(store, { applied: [onePut(1), onePut(2)] });
+  await write(store, { applied });
   const snapshot = await store.openSnapshot();
   async function* chunks(): AsyncGenerator<Uint8Array, string> {
     yield* snapshot.chunks();
@@ -55,4 +59,22 @@ test('skips terms, but not so many that the first election waits as after data l
   await store.close();
   expect(hardState.term).toBeGreaterThan(summary.state.appliedTerm);
   expect(wasLossAccepted(summary.state.appliedTerm, hardState.term)).toBe(false);
+});
+
+test.each([
+  ['a scheduled change', { atMs: 5, untilMs: 0 }, since.heldProposals],
+  ['only a temporary change', { atMs: 0, untilMs: 5 }, since.namespaceRemoval],
+])('an older backup with %s starts at the feature level that it needs', async (_, times, level) => {
+  const driver = Object.assign(new Driver(), { level: since.namespaceRemoval });
+  const terms = { ...times, approvals: 0, override: '' };
+  driver.ok({ ...publish(changes({ a: 'x' })), kind: 'propose', terms, replaces: 0 }, 'configPublish');
+  const file = path.join(directory, 'full.snapshot');
+  await save(file, driver.last ? [{ ...onePut(1), writes: driver.last.writes, meta: driver.last.meta }] : []);
+  const members = 'members: [{ name: n1, client: 127.0.0.1:7101, peer: 127.0.0.1:7201 }]';
+  const settings = parseSettings(`cluster: fresh\n${members}\n`, path.join(directory, 'cluster.yml'));
+  const { directories } = await restoreSnapshot({ file, settings, name: undefined, data: undefined });
+  const store = new LevelStore(directories[0]?.directory ?? '', { onFatal: (error) => expect.fail(String(error)) });
+  const { machine } = await store.open(async (found) => found ?? identity);
+  await store.close();
+  expect(machine?.level).toBe(level);
 });

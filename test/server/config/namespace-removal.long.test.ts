@@ -174,13 +174,15 @@ describe('the secrets of a namespace that comes back', () => {
   /** Reads through a member that has no data key in its cache. */
   const readAnew = async () => (await site.rootAt(await site.serve()).config.get('pr-1/password'))?.text();
 
-  it('use its new data key, and older revisions the removed one', async () => {
+  it('use its new data key, and older revisions the removed one until then', async () => {
     await site.config.put('pr-1/password', 'old', secret);
     const old = site.replica.machine.config('pr-1', 'password');
     await site.config.removeNamespace('pr-1');
+    const openOld = () => String(old && new Keyring(site.replica, site.keyFile).open(old));
+    expect(openOld()).toBe('old');
     await site.config.put('pr-1/password', 'new', secret);
     expect(await readAnew()).toBe('new');
-    expect(String(old && new Keyring(site.replica, site.keyFile).open(old))).toBe('old');
+    expect(openOld).toThrow();
   });
 
   it.each([false, true])('are encrypted again if the removal overtakes them (new key: %s)', async (hasNewKey) => {

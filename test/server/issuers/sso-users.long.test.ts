@@ -145,7 +145,8 @@ it("counts one person once whatever the name's punctuation, and after the user i
     await client.config.proposals.approve(id);
     await site.admin.auth.deleteUser(user);
     await expect(local.approve(other.id), name).rejects.toThrow('somebody else must approve');
-    await expect(local.approve(id), name).rejects.toThrow('already');
+    // The deleted user's approval has lapsed.
+    expect(await local.approve(id), name).toMatchObject({ state: 'WAITING', approvers: [name] });
   }
 });
 

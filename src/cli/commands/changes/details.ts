@@ -1,5 +1,6 @@
 /** Shows one entry of the timeline in full. The diffs come from the documents' history, so the timeline stores no values. */
-import type { Change, ChangedDocument, QuorateClient } from '../../../client/index.js';
+import { reasonOf } from '../../../client/errors.js';
+import type { Change, ChangedDocument, ConfigDocument, QuorateClient } from '../../../client/index.js';
 import { type Difference, difference, diffText } from '../../../terminal/output/diff-text.js';
 import { placeholderFor } from '../../../terminal/output/document-format.js';
 import { escapeControls, time } from '../../../terminal/output/table.js';
@@ -23,7 +24,7 @@ async function compare(client: QuorateClient, namespace: string, document: Chang
   const values: (Uint8Array | undefined)[] = [];
   for (const wanted of [previousVersion, version]) {
     const [found] = wanted
-      ? await client.config.history({ namespace, key }, { limit: 1, beforeVersion: wanted + 1 })
+      ? await client.config.history({ namespace, key }, { limit: 1, beforeVersion: wanted + 1 }).catch(noneIfPurged)
       : [];
     const withheld = (found?.version ?? 0) === wanted ? placeholderFor(found) : `(version ${wanted} is no longer kept)`;
     if (withheld) return { withheld };
@@ -31,6 +32,12 @@ async function compare(client: QuorateClient, namespace: string, document: Chang
   }
   const { lines, ...found } = difference(values[0], values[1]);
   return { diff: { ...found, lines: lines.map(({ kind, line }) => ({ kind, line })) } };
+}
+
+/** An entry outlasts the purge of its document, and the removal of its namespace. */
+function noneIfPurged(error: unknown): readonly ConfigDocument[] {
+  if (reasonOf(error) !== 'CONFIG_NOT_FOUND') throw error;
+  return [];
 }
 
 /** @param others the other entries of its group */

@@ -100,10 +100,12 @@ async function sides(client: QuorateClient, name: DocumentName, options: DiffOpt
   return [from === 0 ? undefined : await version(client, name, from), to];
 }
 
-/** Returns the previous stable version, skipping versions whose canary release was never promoted. */
-async function versionBefore(client: QuorateClient, { name, version }: ConfigDocument): Promise<number> {
+/** Returns the previous stable version or 0, skipping versions whose canary release was never promoted. */
+async function versionBefore(client: QuorateClient, to: ConfigDocument): Promise<number> {
+  const { name, version } = to;
   const older = await client.config.history(name, { beforeVersion: version, withoutValues: true });
-  return older.find(({ release }) => !release)?.version ?? version - older.length - 1;
+  const oldest = older.at(-1) ?? to;
+  return older.find(({ release }) => !release)?.version ?? (oldest.first ? 0 : oldest.version - 1);
 }
 
 async function newest(client: QuorateClient, name: DocumentName): Promise<ConfigDocument> {

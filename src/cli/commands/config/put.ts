@@ -62,7 +62,7 @@ Examples:
             `warning: older versions remain in plain text: "quorate config redact ${stable.name} --version ${stable.version}" erases the previous one`,
           );
         reportAdoption(published.uptake, format, terminal);
-        if (published.version === 1 && !format)
+        if (!stable && !format)
           hint(
             terminal,
             `"quorate config watch ${name.namespace}" streams changes; "quorate help config watch" shows how to watch from code`,

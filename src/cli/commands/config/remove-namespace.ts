@@ -30,6 +30,10 @@ export async function removeNamespace(
       throw new CommandError(`this would permanently remove ${subject}: confirm with --yes`, CommandExit.USAGE);
   }
   const contents = await remove(dryRun);
+  if (contents.exists && !dryRun)
+    terminal.writeError(
+      'warning: its values can remain readable in older revisions until "quorate cluster compact", and remain in backups permanently',
+    );
   const text = () =>
     contents.exists
       ? `${dryRun ? 'would remove' : 'removed'} ${describe(namespace, contents)}`

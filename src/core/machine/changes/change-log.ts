@@ -33,6 +33,8 @@ export type ChangeLogView = Pick<
   | 'groupOf'
   | 'undoneBy'
   | 'wasRemovedAfter'
+  | 'removedAt'
+  | 'hasPast'
   | 'isUndo'
   | 'currentPoints'
   | 'pointsOf'
@@ -118,7 +120,21 @@ export class ChangeLog {
 
   /** Returns true if the entry's namespace has been removed since. */
   wasRemovedAfter({ id, namespace }: ChangeEntry): boolean {
-    return (this.entries.newestOf(namespace, 'namespace')?.id ?? 0) > id;
+    return (this.removalOf(namespace)?.id ?? 0) > id;
+  }
+
+  /** Returns the revision of the namespace's last removal, or 0. */
+  removedAt(namespace: string): number {
+    return this.removalOf(namespace)?.revision ?? 0;
+  }
+
+  /** Returns true if the log has anything about the namespace since its last removal. */
+  hasPast(namespace: string): boolean {
+    const entry = this.entries.newestIn(namespace);
+    const point = this.series.points.newestIn(namespace);
+    return (
+      (entry !== undefined && entry.kind !== 'namespace') || (point?.lastRevision ?? 0) > this.removedAt(namespace)
+    );
   }
 
   /** Like `before`, for the newest point of each service. */
@@ -131,9 +147,12 @@ export class ChangeLog {
     return this.series.causeOf(points);
   }
 
-  /** Returns a service's points, newest first. */
-  pointsOf(namespace: string, service: string): UsablePoint[] {
-    return [...this.series.points.allOf(namespace, service)];
+  /**
+   * Returns a service's points, newest first.
+   * @param after a revision. By default, the points start at the namespace's last removal.
+   */
+  pointsOf(namespace: string, service: string, after = this.removedAt(namespace)): UsablePoint[] {
+    return [...this.series.points.allOf(namespace, service)].filter(({ lastRevision }) => lastRevision > after);
   }
 
   /** Returns a service's current counts. It has no points if it has not changed since the log started. */
@@ -193,6 +212,17 @@ export class ChangeLog {
     this.series.points.finishLoad();
   }
 
+  /** A namespace loses this entry only after its older ones. */
+  private removalOf(namespace: string): ChangeEntry | undefined {
+    return this.entries.newestOf(namespace, 'namespace');
+  }
+
+  /** Returns the entry that a new one of the source follows. That is never one of a removed namespace. */
+  private lastOf(namespace: string, source: string): ChangeEntry | undefined {
+    const last = this.entries.newestOf(namespace, source);
+    return last && this.parts.level >= since.namespaceHandover && this.wasRemovedAfter(last) ? undefined : last;
+  }
+
   private append(entry: NewEntry | undefined): void {
     if (entry) this.entries.append((id) => ({ id, ...this.stamp(), ...entry, ...this.contextFor(entry) }));
   }
@@ -237,7 +267,7 @@ export class ChangeLog {
   private deploymentOf(changed: ServiceTransition, { instance, after, supersedes }: InstanceTransition) {
     if (!after || supersedes === undefined) return undefined;
     const { namespace, service } = changed;
-    const last = this.entries.newestOf(namespace, `deployment ${service}`);
+    const last = this.lastOf(namespace, `deployment ${service}`);
     const lastVersion = last?.kind === 'deployment' ? last.version : undefined;
     if (lastVersion === after.version) return undefined;
     const deployed = { instance, version: after.version, previousVersion: supersedes || lastVersion };
@@ -265,7 +295,7 @@ export class ChangeLog {
       };
       this.append({ namespace, service, instance, ...statuses, ...authorshipOfCommand(parts) });
     } else if (after.condition === 'withdrawn') {
-      const last = this.entries.newestOf(namespace, `self_drained ${service}`);
+      const last = this.lastOf(namespace, `self_drained ${service}`);
       const drain = { kind: 'drain', action: 'self_drained', namespace, service, instance } as const;
       if (last?.action === 'self_drained' && Math.abs(this.stamp().atMs - last.atMs) < SELF_DRAIN_MS)
         this.entries.replace({ ...last, count: last.count + 1 });
@@ -278,7 +308,7 @@ export class ChangeLog {
     if (before.usable > 0 === after.usable > 0) return undefined;
     const outage = { kind: 'outage', namespace, service, instances: after.instances, automatic: true } as const;
     if (after.usable === 0) return { ...outage, action: 'down' };
-    const last = this.entries.newestOf(namespace, `outage ${service}`);
+    const last = this.lastOf(namespace, `outage ${service}`);
     return last?.action === 'down' ? { ...outage, action: 'recovered', downSinceMs: last.atMs } : undefined;
   }
 

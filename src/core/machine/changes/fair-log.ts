@@ -87,6 +87,13 @@ export class FairLog<Item extends LogItem> {
     return this.slots.get(this.sources.newestOf(this.findSource(namespace, source)));
   }
 
+  newestIn(namespace: string): Item | undefined {
+    const { namespaces, slots } = this;
+    return slots.get(
+      namespaces.newestOf(namespaces.find(localHash(namespace), (at) => slots.namespaceAt(at) === namespace)),
+    );
+  }
+
   /** Yields a source's items, newest first. Finish the iteration before the log changes. */
   *allOf(namespace: string, source: string): Generator<Item> {
     for (

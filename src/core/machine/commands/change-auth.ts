@@ -37,6 +37,7 @@ import {
 import { stale } from '../config/staleness.js';
 import { levelTooLow } from '../failure.js';
 import { scopes } from '../gate.js';
+import { compactRemoved } from '../namespaces/handover.js';
 import type { Parts } from '../parts.js';
 import { surchargeOfAuth } from '../surcharge.js';
 import type { ErrorResult } from '../types.js';
@@ -87,6 +88,15 @@ export interface ChangeAuthCommand {
   readonly change: AuthChange;
 }
 
+/** The frequent changes that give nobody new access. Any other counts as one that might. */
+const grantsNothing: ReadonlySet<AuthChange['action']> = new Set([
+  'deriveToken',
+  'revokeToken',
+  'announceExpiry',
+  'setIssuerKeys',
+  'endSession',
+] as const);
+
 export const changeAuth: CommandType<'changeAuth', ChangeAuthCommand> = {
   toMessage: ({ change }) => ({ json: JSON.stringify(change) }),
   fromMessage: ({ json }) => ({ kind: 'changeAuth', change: JSON.parse(json) as AuthChange }),
@@ -123,6 +133,7 @@ export const changeAuth: CommandType<'changeAuth', ChangeAuthCommand> = {
     if (error) return error;
     const revoked = revocable.filter(({ sha256 }) => !parts.auth.tokens.get(sha256));
     parts.auth.revokedTokens.add(revoked, parts.wallMs);
+    if (!grantsNothing.has(change.action)) compactRemoved(parts);
     if (!keepsRevision)
       parts.auth.commit(change.action === 'enable' || (parts.auth.enabled && change.action !== 'disable'));
     return { kind: 'ok' };

@@ -25,6 +25,7 @@ import { failure } from '../failure.js';
 import { scopes } from '../gate.js';
 import type { KeyEntry } from '../kv/key-index.js';
 import { adminOwnerKeys, hasRecords, keysOfNamespace, quotasOfNamespace } from '../namespaces/contents.js';
+import { markRemoved, wasJustRemoved } from '../namespaces/handover.js';
 import type { Parts } from '../parts.js';
 import type { ErrorResult } from '../types.js';
 import { asJson, type CommandType, isLive, restoresEarlier } from './command-type.js';
@@ -78,8 +79,11 @@ export const removeNamespace: CommandType<'removeNamespace', RemoveNamespaceComm
   growth: () => 'none',
 };
 
-function namespaceState({ keys, quotas }: Parts, namespace: string): ResourceState {
-  const exists = hasRecords(keys.usage, namespace) || quotasOfNamespace(quotas, namespace).length > 0;
+function namespaceState(parts: Parts, namespace: string): ResourceState {
+  const { keys, quotas, level } = parts;
+  // A namespace that only had instances has no records, but its past needs the entry of the removal to end it.
+  const hasPast = level >= since.namespaceHandover && !wasJustRemoved(parts, namespace);
+  const exists = hasPast || hasRecords(keys.usage, namespace) || quotasOfNamespace(quotas, namespace).length > 0;
   return { resource: { kind: 'namespace', namespace, name: '' }, fields: exists ? {} : undefined };
 }
 
@@ -134,6 +138,7 @@ function removeRecords(parts: Parts, namespace: string, finish: Finish): void {
   }
   parts.webhooks.forgetOutagesIn(namespace);
   parts.releases.forgetCompacted();
+  if (parts.level >= since.namespaceHandover) markRemoved(parts, namespace);
 }
 
 function nextRecords({ keys }: Parts, namespace: string) {

@@ -148,6 +148,15 @@ export class DocumentVersions {
     return maySkip && !entryOf(low) ? this.scanForVersion(namespace, key, low, revision) : low;
   }
 
+  /** Returns true if this version created the current document, with a number that a new document could have got. */
+  wasCreatedBy(namespace: string, key: string, version: number): boolean {
+    const document = this.keys.index.get(configKey(namespace, key));
+    const record = this.keys.index.get(historyKey(namespace, key, version));
+    if (!document?.live || !record?.live || version > this.highestPurged(namespace) + 1) return false;
+    // A promotion rewrites the record.
+    return [record.createRevision, record.modRevision].includes(document.createRevision);
+  }
+
   /** Returns true if the namespace has a history of any other document. */
   hasOthers(namespace: string, keys: ReadonlySet<string>): boolean {
     const { key: from, end } = prefixRange(historyPrefix(namespace, ''));

@@ -64,11 +64,11 @@ export class Compaction {
   }
 
   /** Compacts one tenant to a revision, as far as that exists and is not compacted already. */
-  beginFor(tenant: TenantHistory, revision: Revision): Result {
+  beginFor(tenant: TenantHistory, revision: Revision, isRemoval?: true): Result {
     const { keys } = this;
     const known = Math.max(keys.compactedRevision, keys.floors.get(tenant)?.revision ?? 0);
     const wanted = revisionOf(Math.max(known, Math.min(revision, keys.revision)));
-    if (wanted > known) keys.floors.set({ ...tenant, revision: wanted, cursor: FIRST_KEY });
+    if (wanted > known) keys.floors.set({ ...tenant, revision: wanted, cursor: FIRST_KEY, isRemoval });
     return { kind: 'compact', compactedRevision: wanted };
   }
 

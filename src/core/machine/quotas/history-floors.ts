@@ -20,6 +20,14 @@ export interface HistoryFloor extends TenantHistory {
   readonly revision: Revision;
   /** The next key whose old versions are to be removed, or undefined if all of them are. */
   readonly cursor?: Key | undefined;
+  /** Set if the cause is the removal of the namespace, and not a quota. */
+  readonly isRemoval?: true | undefined;
+}
+
+/** A removed namespace whose old revisions can still be read (namespaces/handover.ts). Stored as JSON. */
+export interface Removal {
+  readonly namespace: string;
+  readonly revision: Revision;
 }
 
 /** The floor is `revisions[i]` from `starts[i]` up to the next start. */
@@ -29,12 +37,15 @@ interface Steps {
 }
 
 export class HistoryFloors {
+  /** The floors that are yet to be set, by namespace. */
+  readonly removals: RecordMap<Removal>;
   private readonly records: RecordMap<HistoryFloor>;
   /** Built on first use after a change. */
   private steps: Steps | undefined;
   private unscrubbed = 0;
 
   constructor(journal: Journal) {
+    this.removals = new RecordMap(journal, 'removal/');
     this.records = new RecordMap<HistoryFloor>(journal, 'floor/', (before, after) => {
       if (before?.revision !== after?.revision) this.steps = undefined;
       this.unscrubbed += Number(after?.cursor !== undefined) - Number(before?.cursor !== undefined);
@@ -67,17 +78,19 @@ export class HistoryFloors {
     return highest as Revision;
   }
 
-  set({ scope, name, part, revision, cursor }: HistoryFloor): void {
-    this.records.set(nameOfHistory({ scope, name, part }), { scope, name, part, revision, cursor });
+  set({ scope, name, part, revision, cursor, isRemoval }: HistoryFloor): void {
+    this.records.set(nameOfHistory({ scope, name, part }), { scope, name, part, revision, cursor, isRemoval });
   }
 
   removeUpTo(revision: Revision): void {
     for (const floor of this.all((each) => each.revision <= revision)) this.records.delete(nameOfHistory(floor));
+    for (const { namespace } of this.removals.all((each) => each.revision <= revision)) this.removals.delete(namespace);
   }
 
   /** Restores a record from a snapshot. Ignores records that are not floors. */
   load(name: string, json: string): void {
     this.records.load(name, json);
+    this.removals.load(name, json);
   }
 }
 

@@ -8,6 +8,7 @@ import { need } from '../../../core/model/grant.js';
 import { checkConfigKey, checkLimit, checkNamespace, checkNotNegative } from '../../../core/model/validate.js';
 import { headerOf } from '../../../server/call/header.js';
 import type { UnaryCall } from '../../../server/call/unary-call.js';
+import { firstVersionOf } from '../../../server/config/first-version.js';
 import type { Handlers } from '../../../server/grpc/handlers.js';
 import { versionFor } from '../../../server/releases/served-version.js';
 import {
@@ -94,13 +95,14 @@ function onHistory(request: HistoryRequest, call: UnaryCall<HistoryResponseIn>):
     if (machine.configHistory(namespace, key, 0, 1).length === 0) throw notFound(namespace, key);
     const header = headerOf(call.replica, machine.revision);
     const versions: DocumentIn[] = [];
+    const first = firstVersionOf(machine, request);
     let before = beforeVersion;
     let bytes = 0;
     call.inTurns((current) => {
       const found = current.configHistory(namespace, key, before, 1)[0];
       bytes += found ? documentSize(found, withValues) : 0;
       const fits = found !== undefined && (versions.length === 0 || bytes <= limits.pageBytes);
-      if (fits) versions.push(documentOf(found, withValues, call));
+      if (fits) versions.push({ ...documentOf(found, withValues, call), first: found.version === first });
       before = found?.version ?? 0;
       // Stop at version 1: a next lookup with `before` set to 0 would mean "no bound" and return the newest version
       // again.

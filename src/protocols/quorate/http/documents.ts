@@ -10,6 +10,7 @@ import { isSecret } from '../../../core/model/secret.js';
 import { checkConfigKey, checkNamespace, invalidField } from '../../../core/model/validate.js';
 import type { Access } from '../../../server/call/access.js';
 import type { UnaryCall } from '../../../server/call/unary-call.js';
+import { firstVersionOf } from '../../../server/config/first-version.js';
 import { keysBelow, readBack, readEachKey, walkKeys } from '../../../server/paging/walk.js';
 import type { DocumentChange, DocumentSummary } from '../../../wire/http/documents.js';
 import type { Input, Output } from '../../../wire/http/routes.js';
@@ -77,8 +78,10 @@ export const documentRoutes = {
       const newest = before({ version: 0 }, machine);
       const nextVersion = machine.documents.nextVersion(namespace, key);
       if (!newest) throw notFound(namespace, key, { nextVersion: String(nextVersion) });
+      const first = firstVersionOf(machine, input);
+      const marked = (each: DocumentSummary) => (each.version === first ? { ...each, first: true } : each);
       readBack(call, newest, 2 * limits.keptVersions, before, (versions) =>
-        call.reply({ revision, versions, nextVersion }),
+        call.reply({ revision, versions: versions.map(marked), nextVersion }),
       );
     });
   }),
