@@ -2,11 +2,11 @@
 
 import { formatInstant } from '../../base/text/instant.js';
 import { visibleName } from '../../base/text/visible-name.js';
-import { approvalsNeeded, approversOf } from '../../core/machine/config/approvals.js';
+import { approvalsNeeded, approversOf, withoutLapsedApprovals } from '../../core/machine/config/approvals.js';
 import type { StateMachine } from '../../core/machine/state-machine.js';
 import type { Authorship } from '../../core/model/authorship.js';
 import { type DocumentName, fullName } from '../../core/model/config-keys.js';
-import { type Proposal, permissionsFor, proposerOf } from '../../core/model/proposal.js';
+import { isHeld, type Proposal, permissionsFor, proposerOf } from '../../core/model/proposal.js';
 import type { ConfigContent } from '../../core/model/publication.js';
 import { someOf } from '../changes/some-of.js';
 import { dependencyOf, layerLeaks, referenceItem } from './document-items.js';
@@ -37,7 +37,8 @@ function authorCause({ machine, removal }: Search, proposal: Proposal): string |
 function approverCause({ machine, removal }: Search, proposal: Proposal): string | undefined {
   if (proposal.state !== 'WAITING') return undefined;
   // Tokens cannot approve.
-  const approvers = approversOf(machine, proposal).map(({ user }) => ({ user, token: '' }));
+  const counted = approversOf(machine, withoutLapsedApprovals(machine, proposal));
+  const approvers = counted.map(({ user }) => ({ user, token: '' }));
   const approver = removal.authorAmong(machine.auth, approvers, permissionsFor('approve', proposal));
   return approver && `the approval of ${visibleName(approver.user)} still counts`;
 }
@@ -78,7 +79,10 @@ function outlookOf(machine: StateMachine, proposal: Proposal): string {
     return 'will not be published without its author, but can be renewed';
   const isApproved = approversOf(machine, proposal).length >= approvalsNeeded(machine, proposal);
   const when = [terms.atMs > 0 && `at ${formatInstant(terms.atMs)}`, !isApproved && 'if it is approved'];
-  return ['will be published', ...when.filter(Boolean)].join(' ');
+  return [
+    isHeld(proposal) ? 'is held, and once resumed will be published' : 'will be published',
+    ...when.filter(Boolean),
+  ].join(' ');
 }
 
 export const releases: Finder = function* (search) {

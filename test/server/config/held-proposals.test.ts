@@ -104,6 +104,16 @@ it.each(Object.entries(lapses))('an approval no longer counts if its approver %s
   expect((await config.get(name))?.comment).toBe(`proposal ${id}, approved by ${cat.name}, ${dan.name}`);
 });
 
+it('the deletion of an approver does not list an approval that has lapsed', async () => {
+  const { config, userWith, command } = await start();
+  const bob = userWith('config approve prod');
+  const { id } = await config.proposals.propose(change, { approvals: 2 });
+  await bob.config.proposals.approve(id);
+  const { code, output, errors } = await command(`user delete ${bob.name} --yes`);
+  expect(code, errors).toBe(0);
+  expect(output + errors).not.toContain('still counts');
+});
+
 it('the next holder of a name approves for itself', async () => {
   const member = await start();
   const { config, userWith, users, command } = member;
