@@ -251,7 +251,7 @@ export const since = {
   sessionKeyRotation: 22,
   /** After an outage, an agent's lease tells whether its host has renewed, as an instance's own lease does. */
   unrenewedHosts: 22,
-  /** Connections that wait at a member without lease clients delay expiry until they are served, and are no overload. */
+  /** Connections that wait at a member without lease clients delay expiry until they are served, and raise no alarm. */
   backlogWaits: 22,
   /** The names of recently revoked tokens are kept, so that their denials can name them. */
   revokedTokens: 22,

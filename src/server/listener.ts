@@ -19,7 +19,7 @@ export class Listener {
 
   /**
    * @param address host:port, with an IPv6 host in brackets; port 0 picks a free port
-   * @param servesLeases false if no request on this port can renew a lease, so that a wait there is no overload
+   * @param servesLeases false if no request on this port can renew a lease, so that a wait there raises no alarm
    */
   constructor(
     private readonly address: string,

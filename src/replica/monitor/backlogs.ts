@@ -1,6 +1,6 @@
 /**
  * Tracks which members have connections waiting that are unlikely to carry a renewal, as when clients that are served
- * elsewhere redial a member that has restarted. That is no overload (overload.ts).
+ * elsewhere redial a member that has restarted. That does not count as an overload (overload.ts).
  *
  * No member can see what a waiting connection carries, though. A lease that falls due meanwhile therefore lasts until
  * the connections that arrived before its deadline have been served (core/machine/leases/extension.ts).
@@ -39,6 +39,15 @@ export class Backlogs {
   longestWaitMs(now: number): number | undefined {
     if (this.reports.size === 0) return undefined;
     return now - Math.min(...[...this.reports.values()].map(({ sinceMs }) => sinceMs));
+  }
+
+  get hasOwn(): boolean {
+    return this.own.size > 0;
+  }
+
+  /** True if there are other members, and none of them has connections waiting. */
+  get isOnlyHere(): boolean {
+    return this.members.list.length > 1 && [...this.reports.keys()].every((member) => member === this.self);
   }
 
   has(member: MemberId): boolean {

@@ -1,5 +1,6 @@
 /** Decides whether connections that wait at a member are an overload (overload.ts) or only a backlog (backlogs.ts). */
 import { since } from '../../base/levels.js';
+import { LEASE_EXTENSION } from '../../core/machine/bounds.js';
 import type { Command } from '../../core/machine/commands/all.js';
 import type { StateMachine } from '../../core/machine/state-machine.js';
 import type { OverloadMessage } from '../transport/transport.js';
@@ -8,12 +9,12 @@ import type { Overload } from './overload.js';
 
 /** After this long, clients have given up and are backing off, and an operator should know. */
 const maxWaitMs = 15_000;
-/** This many grants and renewals show a reconnect storm. Fewer come from the odd client that starts, or has no choice. */
+/** This many grants and renewals show a reconnect storm. A few can come from clients that start, or know only this member. */
 const stormLeases = 32;
 
 interface Dependencies {
-  readonly overload: Pick<Overload, 'report' | 'onReport'>;
-  readonly backlogs: Pick<Backlogs, 'report' | 'onReport'>;
+  readonly overload: Pick<Overload, 'report' | 'onReport' | 'calmMs'>;
+  readonly backlogs: Pick<Backlogs, 'report' | 'onReport' | 'hasOwn' | 'isOnlyHere'>;
   machine(): Pick<StateMachine, 'level' | 'appliedIndex'>;
   now(): number;
 }
@@ -30,13 +31,17 @@ export class SlowAccepts {
     const leases = leasesIn(command);
     if (leases > 0 && this.leases === 0) this.firstLeaseAt = this.deps.now();
     this.leases += leases;
+    // A storm's renewals can follow the last slow connection, for example after their logins.
+    if (leases > 0 && this.leases >= stormLeases && this.deps.backlogs.hasOwn) this.deps.overload.report();
   }
 
   /** @param sinceMs connections that have arrived at this member since then may be waiting */
   report(sinceMs: number): void {
     const { overload, backlogs, now } = this.deps;
     const hasLeaseClients = this.firstLeaseAt <= sinceMs || this.leases >= stormLeases;
-    if (hasLeaseClients || this.isOlderLevel || now() - sinceMs >= maxWaitMs) overload.report();
+    // Otherwise these clients may have found no other member, or be coming from an overloaded one.
+    const areServedElsewhere = backlogs.isOnlyHere && overload.calmMs(now()) >= LEASE_EXTENSION.reconnectMs;
+    if (hasLeaseClients || !areServedElsewhere || this.isOlderLevel || now() - sinceMs >= maxWaitMs) overload.report();
     else backlogs.report(sinceMs);
   }
 

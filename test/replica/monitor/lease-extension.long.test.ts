@@ -193,6 +193,26 @@ test('a lease waits for 10 s for a member that falls silent before it has served
   expect(exists()).toBe(false);
 });
 
+test('an extended lease is extended again while its owner may wait at a restarted member', async () => {
+  await start();
+  await grantThrough(healthy);
+  await busy.stop();
+  await busy.start();
+  for (const end = cluster.now + 1.5 * ttlMs; cluster.now < end; await cluster.tick(1))
+    healthy.running.reportOverload();
+  const sinceMs = cluster.now;
+  await lag(4 * ttlMs, () => sinceMs);
+  expect(exists()).toBe(true);
+});
+
+test('connections that wait at several members are an overload, because their clients are served nowhere', async () => {
+  const grantedAt = await restartAfterGrant();
+  healthy.running.reportOverload(grantedAt);
+  await cluster.tick(1);
+  await lag(200, () => grantedAt);
+  expect(alarmed()).toHaveLength(3);
+});
+
 test('connections that have waited for 15 s are an overload, whatever they carry', async () => {
   await restartAfterGrant();
   await lag(200, () => cluster.now - 15_000);

@@ -12,7 +12,7 @@ const [self, other] = [1, 2] as [MemberId, MemberId];
 function setUp(level: number = since.backlogWaits, applied = 1) {
   let now = 500;
   const options = { transport: { send: () => {} }, scheduler: { now: () => now } };
-  const overload = { report: vi.fn(), onReport: vi.fn() };
+  const overload = { report: vi.fn(), onReport: vi.fn(), calmMs: () => Number.POSITIVE_INFINITY };
   const backlogs = new Backlogs(self, options, { list: [{ id: self }, { id: other }] });
   const machine = () => ({ level, appliedIndex: index(applied) });
   /** Lets one turn of this length pass, and returns the wait that the leader would act on. */
@@ -53,6 +53,14 @@ test('renewals among the first connections are an overload only if there are man
   expect(overload.report).not.toHaveBeenCalled();
   accepts.onCommand(keepAlive('b'));
   accepts.report(0);
+  expect(overload.report).toHaveBeenCalled();
+});
+
+test('renewals that follow the last slow connection still make an overload', () => {
+  const { overload, accepts, turn } = setUp();
+  accepts.report(0);
+  turn(100);
+  accepts.onCommand(keepAlive(...Array.from({ length: 32 }, (_, i) => `a${i}`)));
   expect(overload.report).toHaveBeenCalledOnce();
 });
 

@@ -4,7 +4,7 @@
  * A client stays with its member until that member fails it. So a lease that was last renewed through a member that has
  * served its clients without interruption ever since is not extended, whatever happens on other members.
  *
- * A backlog that is no overload extends a lease only until the connections from before its deadline have been served.
+ * Without an overload, a backlog extends a lease only until the connections from before its deadline have been served.
  */
 import { type ClusterTime, clusterTime } from '../../../base/ids.js';
 import type { OverloadNotice } from '../batch.js';

@@ -33,7 +33,7 @@ export interface OnLostHost {
 
 /** Returns true if the leader knows of another reason why live instances may fail to renew. */
 export function explainsSilence({ level, clock }: Parts, { partitioned, overload }: Batch): boolean {
-  if (partitioned === true) return true;
+  if (partitioned === true || overload?.waitingSince !== undefined) return true;
   // The leader repeats an overload notice for longer, to extend leases with long TTLs.
   return overload !== undefined && (level < since.stormRecovery || clock < overload.lastAt + graceMs);
 }
