@@ -61,7 +61,7 @@ export interface ReplicaOptions {
   readonly bounds?: ReplicaBounds;
   readonly knownLevel?: number;
   readonly boundsAt?: BoundsAt;
-  /** Called on every tick. While it returns false, peers are told to leave no health checks to this member. */
+  /** Called on every tick. While it returns false, peers run this member's health checks. */
   readonly isReadyForWork?: () => boolean;
   readonly log: Log;
   /** Called on an error that must stop the member. */

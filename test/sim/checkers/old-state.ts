@@ -66,6 +66,7 @@ export class OldState {
     };
     const isConnected = replica.isActivePeer.bind(replica);
     const engine = new HealthChecks({ replica, instances, isConnected, log: silentLog, clock, openProbe: () => probe });
+    engine.start();
     const pool = { boundary: replica.faults.boundary('health-checks') };
     const state = { status: 'passing', changedAtMs: 0 } as const;
     for (let i = 0; i < checksPerCluster; i++)

@@ -10,6 +10,8 @@ import { type Check, checksOf } from '../../../probes/check.js';
 import type { HealthCheck, Instance } from '../../../wire/proto/gen/quorate.js';
 import type { InstanceMirror, InstanceSubscriber } from '../mirror.js';
 
+export type CatalogSource = Pick<InstanceMirror, 'subscribe' | 'redeliver' | 'isCurrent'>;
+
 export interface CatalogEntry {
   readonly instance: Instance;
   readonly checks: readonly Check[];
@@ -41,19 +43,24 @@ export class CheckCatalog implements InstanceSubscriber {
   private readonly checked = new Set<Key>();
   /** Service-level checks, keyed by the key prefix of the service's instances. */
   private readonly serviceChecks = new Map<Key, ServiceChecks>();
-  private unsubscribe: () => void = () => {};
+  private unsubscribe: (() => void) | undefined;
 
   constructor(
-    private readonly instances: Pick<InstanceMirror, 'subscribe' | 'redeliver'>,
+    private readonly instances: CatalogSource,
     private readonly listener: CheckCatalogListener,
   ) {}
+
+  /** True if the listener has received everything that this member has applied. */
+  get isCurrent(): boolean {
+    return this.unsubscribe !== undefined && this.instances.isCurrent(this);
+  }
 
   start(): void {
     this.unsubscribe = this.instances.subscribe(this);
   }
 
   stop(): void {
-    this.unsubscribe();
+    this.unsubscribe?.();
   }
 
   onSettings(version: KeyVersion): void {

@@ -27,7 +27,7 @@ import { Health } from '../../../wire/proto/gen/quorate/v1/Health.js';
 import type { Instance } from '../../../wire/proto/gen/quorate.js';
 import { InstanceMirror } from '../mirror.js';
 import { instanceCommands } from '../registrar.js';
-import { type CatalogEntry, CheckCatalog, type CheckCatalogListener } from './check-catalog.js';
+import { type CatalogEntry, type CatalogSource, CheckCatalog, type CheckCatalogListener } from './check-catalog.js';
 import { CheckedInstance } from './checked-instance.js';
 import { ExpiredInstance } from './expired-instance.js';
 import { Trial, type TrialPlan, type TrialResult } from './trial.js';
@@ -36,15 +36,13 @@ import { type Pool, WorkAssignments } from './work-assignments.js';
 /** Minimum interval between warnings that probes cannot be run. */
 const warnIntervalMs = 60_000;
 
-type Instances = Pick<InstanceMirror, 'subscribe' | 'redeliver' | 'isCurrent'>;
-
 export interface HealthChecksOptions {
   readonly replica: Pick<
     Replica,
     'memberId' | 'members' | 'machine' | 'hub' | 'status' | 'submit' | 'faults' | 'isCurrent'
   >;
   /** The member's shared instance mirror. By default a private one is created. */
-  readonly instances?: Instances;
+  readonly instances?: CatalogSource;
   /** Returns true if this member can reach the given member, and that one is current and can report results. */
   readonly isConnected: (member: MemberId) => boolean;
   /** Returns true if a peer's version would not take over this member's checks while it catches up. */
@@ -96,7 +94,6 @@ export class HealthChecks implements CheckCatalogListener {
   private readonly pool: Pool;
   /** A priority queue, so that client writes cannot delay health reports. */
   private readonly queue = new CommandQueue(true);
-  private readonly instances: Instances;
   private readonly catalog: CheckCatalog;
   private readonly assignments: WorkAssignments;
   private hasCaughtUp = false;
@@ -119,8 +116,8 @@ export class HealthChecks implements CheckCatalogListener {
     };
     const { clock, mayAct } = this;
     this.assignments = new WorkAssignments({ replica, mayAct, isConnected, isCurrentReplica, clock, boundary });
-    this.instances = options.instances ?? new InstanceMirror(replica, (callback) => clock.after(0, callback));
-    this.catalog = new CheckCatalog(this.instances, this);
+    const instances = options.instances ?? new InstanceMirror(replica, (callback) => clock.after(0, callback));
+    this.catalog = new CheckCatalog(instances, this);
   }
 
   /** Call after the replica has started. */
@@ -140,7 +137,7 @@ export class HealthChecks implements CheckCatalogListener {
    * under load. Call this on every tick, so that it notices each time that the member is behind.
    */
   isReady(): boolean {
-    this.hasCaughtUp = this.options.replica.isCurrent && (this.hasCaughtUp || this.instances.isCurrent(this.catalog));
+    this.hasCaughtUp = this.options.replica.isCurrent && (this.hasCaughtUp || this.catalog.isCurrent);
     return this.hasCaughtUp;
   }
 

@@ -53,6 +53,7 @@ function cluster(level: number) {
         return probe;
       },
     });
+    engine.start();
     const pool = { boundary: faults.boundary('consul-checks') };
     for (const port of ids) {
       const check = {
