@@ -86,8 +86,9 @@ it('leaves no copy of a redacted value in a new backup', async () => {
   for (const name of ['base/all.json', 'team/own.json']) await quorate(`config redact ${name} --version 1`);
   await quorate('config redact prod/app.json --version 2');
   const { errors } = await quorate(`config redact ${repeated} --version 1`);
-  expect(errors.match(/run: .*/g)).toEqual([`run: quorate config withdraw ${scheduled.id}`]);
-  await quorate(`config withdraw ${scheduled.id}`);
+  const listed = errors.match(/(?<=run: quorate ).*/g) ?? [];
+  expect(listed).toEqual(['config redact prod/db.json --version 1', `config withdraw ${scheduled.id}`]);
+  for (const line of listed) await quorate(line);
   await quorate('cluster compact');
   expect(await leaks('after')).toEqual([]);
   expect(await config.releases.get(release)).toMatchObject({ why: expect.stringContaining('rejected') });

@@ -434,8 +434,8 @@ export class ConfigClient {
   }
 
   /**
-   * Permanently erases the value of an older version, and that of its copies that are not in use. Requires the `admin`
-   * permission.
+   * Permanently erases the value of an older version, and that of the unused rollbacks and merges made from it. Lists
+   * other versions with the same key and value. Requires the `admin` permission.
    * @throws QuorateError VERSION_NOT_FOUND, VERSION_IN_FORCE
    */
   async redact(name: DocumentName, version: number, options?: CallOptions): Promise<Redacted> {

@@ -47,9 +47,9 @@ export function RedactDialog({
       onClose={onClose}
     >
       <p>
-        The content is erased, also from old versions that repeat it or were merged from it, in any namespace. The
-        author, comment and time are kept. Backups still contain it, as do older revisions until they are compacted. If
-        it contained a password, change that password too.
+        The content is erased, also from old rollbacks of it and old versions that were merged from it. The author,
+        comment and time are kept. Backups still contain it, as do older revisions until they are compacted. If it
+        contained a password, change that password too.
       </p>
     </WriteDialog>
   );

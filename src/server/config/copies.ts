@@ -1,11 +1,13 @@
 /**
- * Finds where else the cluster stores a version's value. A rollback, a revert and `config copy` publish it again under the
- * same key, a layer's change repeats a document's own values, and a layer is merged into its dependents.
+ * Finds where else the cluster stores a version's value. A rollback or a revert publishes it again, a layer's change
+ * repeats a document's own values, and a layer is merged into its dependents. The history records these steps, so such
+ * copies can be erased. An equal value under the same key may come from `config copy` or be a coincidence, such as `true`.
  */
 
 import { StepMeter, type Steps } from '../../base/async/steps.js';
 import { asBuffer } from '../../base/bytes.js';
 import { isServed } from '../../core/machine/commands/config-forget.js';
+import { differsOnlyByLayers } from '../../core/machine/config/proposal-table.js';
 import type { StateMachine } from '../../core/machine/state-machine.js';
 import { type ConfigVersion, type DocumentName, fullName } from '../../core/model/config-keys.js';
 import { isUnpublished } from '../../core/model/proposal.js';
@@ -19,6 +21,8 @@ export interface VersionName extends DocumentName {
 export interface Copy extends VersionName {
   /** True if consumers receive it, or a proposal needs it. */
   readonly inUse: boolean;
+  /** True if the redaction erases it: it is not in use, and the history shows that it is a copy. */
+  readonly redacted: boolean;
   /** The open proposal that needs it. */
   readonly proposal?: number | undefined;
 }
@@ -28,6 +32,7 @@ interface Host {
   readonly machine: StateMachine;
 }
 
+const nameOf = ({ namespace, key, version }: VersionName): VersionName => ({ namespace, key, version });
 const idOf = (name: VersionName): string => `${name.version} ${fullName(name)}`;
 
 /** Returns each copy after the version through which it was found. */
@@ -39,8 +44,12 @@ export function* findCopies(host: Host, original: ConfigVersion): Steps<Copy[]> 
 }
 
 class CopySearch {
-  /** The original, and the versions that hold its value. */
+  /** The original, and the versions that the history connects to it. */
   private readonly found = new Map<string, VersionName>();
+  /** The versions with the same key and value, whether or not they are connected to it. */
+  private readonly equal = new Map<string, VersionName>();
+  /** Maps a version to those that it passed the value to or, within its document, got it from. */
+  private readonly links = new Map<string, VersionName[]>();
   private readonly meter = new StepMeter();
   /** The original's own values, if they may be the reason for redacting it. */
   private readonly own: Buffer | undefined;
@@ -49,7 +58,7 @@ class CopySearch {
     private readonly host: Host,
     private readonly original: ConfigVersion,
   ) {
-    this.add(original);
+    this.found.set(idOf(original), nameOf(original));
     const own = ownValues(original);
     const isLayerRedacted = original.source?.layers.some(
       ({ namespace, key, version }) => host.machine.configVersion(namespace, key, version)?.forgotten,
@@ -62,8 +71,23 @@ class CopySearch {
     for (const name of this.host.machine.documents.names()) {
       if (this.meter.add(0)) yield;
       if (name.key !== this.original.key) continue;
-      yield* this.readVersions(name, 0, (each) => this.repeats(each) && this.add(each));
+      const isSameDocument = name.namespace === this.original.namespace;
+      let previous: ConfigVersion | undefined;
+      yield* this.readVersions(name, 0, (each) => {
+        const before = previous;
+        // A later merge starts from the stable version.
+        if (each.release === undefined) previous = each;
+        if (!this.repeats(each)) return;
+        this.equal.set(idOf(each), nameOf(each));
+        if (!isSameDocument) return;
+        const version = each.rollbackTo ?? (before && differsOnlyByLayers(before, each) ? before.version : 0);
+        const parent = this.equal.get(idOf({ ...name, version }));
+        if (!parent) return;
+        this.link(parent, each);
+        this.link(each, parent);
+      });
     }
+    this.followLinks();
   }
 
   *findMerged(): Steps<void> {
@@ -71,19 +95,15 @@ class CopySearch {
     let since = Number.POSITIVE_INFINITY;
     for (const { namespace, key, version } of this.found.values())
       since = Math.min(since, documents.revisionOf(namespace, key, version));
-    const dependents = new Map<string, VersionName[]>();
     // A former dependent is in no index of layers.
     for (const name of documents.names()) {
       if (this.meter.add(0)) yield;
       if (!documents.mayHaveLayers(name.namespace, name.key)) continue;
-      yield* this.readVersions(name, since, ({ source, version }) => {
-        const merged = { ...name, version };
-        for (const id of source?.layers.map(idOf) ?? [])
-          if (!dependents.get(id)?.push(merged)) dependents.set(id, [merged]);
+      yield* this.readVersions(name, since, (each) => {
+        for (const layer of each.source?.layers ?? []) this.link(layer, each);
       });
     }
-    // The iteration also visits what it adds.
-    for (const id of this.found.keys()) for (const each of dependents.get(id) ?? []) this.add(each);
+    this.followLinks();
   }
 
   *withUses(): Steps<Copy[]> {
@@ -100,14 +120,15 @@ class CopySearch {
           for (const each of [base, version]) neededBy.set(idOf({ namespace, key, version: each }), id);
         const content = isUnpublished(proposal) ? proposals.proposed(proposal, position) : undefined;
         if (typeof content === 'object' && this.isCopy(key, content))
-          proposed.push({ namespace, key, version: 0, inUse: true, proposal: id });
+          proposed.push({ namespace, key, version: 0, inUse: true, redacted: false, proposal: id });
       }
       yield;
     }
     const { machine } = this.host;
-    const versions = [...this.found].slice(1).map(([id, name]): Copy => {
+    const versions = [...new Map([...this.found, ...this.equal])].slice(1).map(([id, name]): Copy => {
       const proposal = neededBy.get(id);
-      return { ...name, inUse: proposal !== undefined || isServed(machine, name), proposal };
+      const inUse = proposal !== undefined || isServed(machine, name);
+      return { ...name, inUse, redacted: !inUse && this.found.has(id), proposal };
     });
     return [...versions, ...proposed];
   }
@@ -123,9 +144,15 @@ class CopySearch {
     return content.sha256 === this.original.sha256 || this.own?.equals(ownValues(content)) === true;
   }
 
-  private add({ namespace, key, version }: VersionName): void {
-    const name = { namespace, key, version };
-    this.found.set(idOf(name), name);
+  private link(from: VersionName, to: VersionName): void {
+    const linked = this.links.get(idOf(from));
+    if (linked) linked.push(nameOf(to));
+    else this.links.set(idOf(from), [nameOf(to)]);
+  }
+
+  private followLinks(): void {
+    // The iteration also visits what it adds.
+    for (const id of this.found.keys()) for (const each of this.links.get(id) ?? []) this.found.set(idOf(each), each);
   }
 
   /** @param since skips the versions that were created before this revision */

@@ -447,7 +447,7 @@ export const routes = {
     }),
   ),
   'POST /forget/{namespace}/{key...}': route(
-    'Permanently redact an older version, and its copies that are not in use',
+    'Permanently redact an older version, and the unused rollbacks and merges made from it',
     { version: count },
     Published.extend({
       copies: z
@@ -456,7 +456,8 @@ export const routes = {
             namespace: z.string(),
             key: z.string(),
             version: count.describe('0 for the content of an unpublished proposal.'),
-            inUse: z.boolean().describe('Whether it remains. Otherwise it was redacted too.'),
+            redacted: z.boolean().describe('Whether it was redacted too. Otherwise it remains.'),
+            inUse: z.boolean().describe('Whether consumers receive it or a proposal needs it.'),
             proposal: count.describe('The open proposal that needs it, or 0.'),
           }),
         )

@@ -11,19 +11,49 @@ async function redacted(name: string): Promise<number[]> {
   return versions.flatMap(({ forgotten, version }) => (forgotten ? version : [])).reverse();
 }
 
-it('redacts the same value under the same key, and lists the copy that is in use', async () => {
+it('lists versions that only have the same value, and leaves them for a rollback', async () => {
   const { config } = member.client();
-  for (const value of ['leak', 'other', 'leak', 'fine']) await config.put('prod/a', value);
-  for (const value of ['leak', 'fine']) await config.put('prod/b', value);
-  for (const value of ['leak', 'leak']) await config.put('dev/a', value);
+  for (const value of ['true', 'false', 'true', 'false']) await config.put('prod/a', value);
+  for (const value of ['true', 'false']) await config.put('prod/b', value);
+  for (const value of ['true', 'true']) await config.put('dev/a', value);
   await expect(config.redact('dev/a', 2)).rejects.toMatchObject({ reason: 'VERSION_IN_FORCE' });
-  expect(await redacted('prod/a')).toEqual([]);
 
   const { code, output, errors } = await member.quorate('config redact prod/a --version 3');
   expect([code, output]).toEqual([0, 'prod/a: version 3 is redacted\n']);
+  expect(await Promise.all(['prod/a', 'prod/b', 'dev/a'].map(redacted))).toEqual([[3], [], []]);
+  expect(errors.match(/(replace it, then )?run: .*/g)?.sort()).toEqual([
+    'replace it, then run: quorate config redact dev/a --version 2',
+    'run: quorate config redact dev/a --version 1',
+    'run: quorate config redact prod/a --version 1',
+  ]);
+  await config.rollback('dev/a', 1);
+});
+
+it("leaves another team's equal layer, its dependents, and equal overrides", async () => {
+  const { config } = member.client();
+  for (const team of ['red', 'blue']) {
+    await config.put(`${team}/base.json`, {});
+    await config.put(`${team}/app.json`, { debug: true }, { layers: [`${team}/base.json`] });
+    await config.put(`${team}/base.json`, { team });
+    await config.put(`${team}/app.json`, { debug: false }, { layers: [`${team}/base.json`] });
+  }
+  await config.redact('red/app.json', 2);
+  await config.redact('red/base.json', 1);
+  const names = ['red/base.json', 'red/app.json', 'blue/base.json', 'blue/app.json'];
+  expect(await Promise.all(names.map(redacted))).toEqual([[1], [1, 2], [], []]);
+});
+
+it('follows rollbacks in both directions, and keeps the one that is in use', async () => {
+  const { config } = member.client();
+  await config.put('prod/a', 'leak');
+  for (const version of [1, 1, 5]) {
+    await config.put('prod/a', 'fine');
+    await config.rollback('prod/a', version);
+  }
+  const { errors } = await member.quorate('config redact prod/a --version 3');
+  expect(await redacted('prod/a')).toEqual([1, 3, 5]);
   expect(errors).toContain('prod/a: version 1 had a copy, and is redacted too');
-  expect(errors).toContain('is in use; replace it, then run: quorate config redact dev/a --version 2');
-  expect(await Promise.all(['prod/a', 'prod/b', 'dev/a'].map(redacted))).toEqual([[1, 3], [], [1]]);
+  expect(errors).toContain('is in use; replace it, then run: quorate config redact prod/a --version 7');
 });
 
 it("redacts only the versions that were merged from the layer's version", async () => {
@@ -33,7 +63,7 @@ it("redacts only the versions that were merged from the layer's version", async 
   for (const a of ['leak', 'after', 'last']) await config.put('base/all.json', { a });
   const input = { namespace: 'base', key: 'all.json', version: 2 };
   expect(await new HttpApi(member.address()).call('POST /forget/{namespace}/{key...}', input)).toMatchObject({
-    copies: [{ namespace: 'prod', key: 'app.json', version: 2, inUse: false, proposal: 0 }],
+    copies: [{ namespace: 'prod', key: 'app.json', version: 2, redacted: true, inUse: false, proposal: 0 }],
   });
   expect(await redacted('prod/app.json')).toEqual([2]);
 });
@@ -47,7 +77,14 @@ it('keeps the versions that a temporary change needs to be reverted', async () =
   await config.put('base/all.json', { a: 'fine' });
   const { copies } = await config.redact('base/all.json', 1);
   expect(JSON.parse(JSON.stringify(copies))).toEqual(
-    [1, 2].map((version) => ({ namespace: 'prod', key: 'app.json', version, inUse: true, proposal: id })),
+    [1, 2].map((version) => ({
+      namespace: 'prod',
+      key: 'app.json',
+      version,
+      redacted: false,
+      inUse: true,
+      proposal: id,
+    })),
   );
   await member.quorate(`config withdraw ${id}`);
   expect((await config.get('prod/app.json'))?.json()).toEqual({ a: 'fine', own: 'usual' });

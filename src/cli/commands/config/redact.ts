@@ -16,8 +16,8 @@ export function redactCommand(terminal: Terminal): Command {
 This cannot be undone, and requires an administrator. The history still shows who published the version and
 when.
 
-Copies are redacted too: versions with the same key and value in any namespace, and versions that were merged
-from them. A copy that is in use stays, and is listed with the command that removes it.
+Rollbacks of the version, and versions that were merged from it, are redacted too unless they are in use. Those
+in use, and other versions with the same key and value, stay and are listed with the command that removes them.
 
 Example:
   quorate config redact prod/db/url --version 1`,
@@ -27,7 +27,7 @@ Example:
         const redacted = await client.config.redact(name, version);
         printResult({ ...name, ...redacted }, () => `${name.namespace}/${name.key}: version ${version} is redacted`);
         for (const copy of redacted.copies ?? [])
-          terminal.writeError(escapeControls(`${copy.inUse ? 'warning: ' : ''}${copyText(copy)}`));
+          terminal.writeError(escapeControls(`${copy.redacted ? '' : 'warning: '}${copyText(copy)}`));
         if (redacted.unlistedCopies)
           terminal.writeError(`and ${counted(redacted.unlistedCopies, 'more copy', 'more copies')}`);
         terminal.writeError(

@@ -21,7 +21,7 @@ export function onForget({ namespace, key, version }: ForgetRequest, call: Forge
   const name = { namespace, key, version };
   const finish = (all: readonly Copy[]): void =>
     call.executeAndReply({ kind: 'configForget', ...name }, '', 'configPublish', (_result, header) => {
-      const copies = all.toSorted((a, b) => Number(b.inUse) - Number(a.inUse)).slice(0, listedCopies);
+      const copies = all.toSorted((a, b) => Number(a.redacted) - Number(b.redacted)).slice(0, listedCopies);
       return { header, version, copies, unlistedCopies: all.length - copies.length };
     });
   atLevel(call, since.secrets, () =>
@@ -39,7 +39,7 @@ export function onForget({ namespace, key, version }: ForgetRequest, call: Forge
 
 /** A copy goes before the version that leads to it, so that an interrupted redaction finds the rest when it is repeated. */
 async function redactUnused(call: ForgetCall, copies: readonly Copy[]): Promise<void> {
-  const unused = copies.filter(({ inUse }) => !inUse).reverse();
+  const unused = copies.filter(({ redacted }) => redacted).reverse();
   for (let at = 0; at < unused.length && !call.over; at += commandsInFlight)
     await Promise.all(unused.slice(at, at + commandsInFlight).map((copy) => redact(call, copy)));
 }
