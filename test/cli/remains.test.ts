@@ -1,5 +1,6 @@
 /** Whatever takes access away lists what remains, with the command that ends each item. */
 
+import { execFileSync } from 'node:child_process';
 import { afterAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { KNOWN_LEVEL, since } from '../../src/base/levels.js';
 import { connect, type RemainingItem } from '../../src/client/index.js';
@@ -195,6 +196,35 @@ describe('user delete', () => {
     ]);
     expect(errors).toContain('any client certificate for user1 stays valid');
     expect(errors).not.toContain('/credential');
+  });
+
+  it('suggests commands that a shell runs with the right names, even if those have control characters', async () => {
+    const { person, cli, client } = await start();
+    const eve = person('admin');
+    await client.auth.addUser('b\u2028ob');
+    for (const name of ["it's\u202e\\n$(x)", 'a\u202e1', String.raw`a\u202e1`])
+      await eve.client.auth.createToken(name, { user: 'b\u2028ob' });
+    const { errors } = await cli(`user delete ${eve.name}`);
+    expect(errors).not.toMatch(/[\u2028\u202e]/);
+    for (const [, command = ''] of errors.matchAll(/to end it: (.*)/g)) {
+      const words = execFileSync('bash', ['-c', `quorate() { printf '%s\\n' "$@"; }; ${command}`]);
+      expect(await cli(String(words).trimEnd().split('\n')), command).toMatchObject({ code: 0 });
+    }
+    expect(await client.auth.tokens({ user: 'b\u2028ob' })).toEqual([]);
+  });
+
+  it("says if the caller's own token is among the items, and ends it last", async () => {
+    const { person, attended, client } = await start();
+    const eve = person('admin');
+    const admin = { user: 'root', grants: ['admin'] };
+    const { secret: mine } = await eve.client.auth.createToken('mine', admin);
+    await eve.client.auth.createToken('spare', admin);
+    await eve.client.webhooks.create('hers', url);
+    const { code, errors } = await attended(`user delete ${eve.name}`, ['y'], mine);
+    expect(code, errors).toBe(0);
+    expect(errors).toContain('note: this includes the token that you are using');
+    expect((await client.auth.tokens()).map(({ name }) => name)).toEqual(['tests']);
+    expect(await client.webhooks.list()).toEqual([]);
   });
 
   it('lists an approval that still counts', async () => {

@@ -1,5 +1,5 @@
 /** For each kind of remaining item: the command that ends it, and the same action for the prompt. */
-import { shellWord } from '../../base/text/shell-word.js';
+import { printableShellWord } from '../../base/text/shell-word.js';
 import type { QuorateClient, RemainingItem } from '../../client/index.js';
 import { splitNamespace } from '../../core/model/config-keys.js';
 import { CommandError } from '../../terminal/exit-codes.js';
@@ -26,17 +26,14 @@ function endingOfKind({ kind, name, details }: RemainingItem): Ending | undefine
       return { command: line('config abort', [detail]), run: ({ config }) => config.releases.move(release, 'BACK') };
     }
     case 'token':
-      return {
-        command: line('token revoke', [name], `--for ${shellWord(detail)}`),
-        run: ({ auth }) => auth.revokeToken(name, { user: detail }),
-      };
+      return { command: revokeTokenLine(name, detail), run: ({ auth }) => auth.revokeToken(name, { user: detail }) };
     case 'grant':
       return { command: line('revoke', [name, ...detail.split(' ')]), run: ({ auth }) => auth.revoke(name, detail) };
     case 'webhook':
       if (details.length === 0)
         return { command: line('webhook remove', [name]), run: ({ webhooks }) => webhooks.delete(name) };
       return {
-        command: line('webhook set', [name], `--namespace ${shellWord(details.join(','))}`),
+        command: line('webhook set', [name], `--namespace ${printableShellWord(details.join(','))}`),
         run: ({ webhooks }) => webhooks.update(name, { namespaces: details }),
       };
     case 'layer':
@@ -58,9 +55,13 @@ function endingOfKind({ kind, name, details }: RemainingItem): Ending | undefine
   }
 }
 
+export function revokeTokenLine(name: string, user: string): string {
+  return line('token revoke', [name], `--for ${printableShellWord(user)}`);
+}
+
 /** A name that starts with a hyphen must not become an option. */
 function line(command: string, names: readonly string[], ...options: string[]): string {
-  const words = names.map(shellWord);
+  const words = names.map(printableShellWord);
   const rest = names.some((name) => name.startsWith('-')) ? [...options, '--', ...words] : [...words, ...options];
   return ['quorate', command, ...rest].join(' ');
 }

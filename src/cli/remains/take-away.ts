@@ -2,7 +2,7 @@
 import { Option } from 'commander';
 import { errorMessage } from '../../base/thrown.js';
 import { reasonOf } from '../../client/errors.js';
-import type { QuorateClient, RemainsSubject } from '../../client/index.js';
+import type { QuorateClient, RemainingItem, RemainsSubject, TokenInfo } from '../../client/index.js';
 import { CommandError } from '../../terminal/exit-codes.js';
 import { counted, escapeControls } from '../../terminal/output/table.js';
 import type { Session } from '../../terminal/session.js';
@@ -75,9 +75,16 @@ export function printRemains({ writeError }: Session, listed: Listed, isPreview 
 async function offerToEnd(client: QuorateClient, terminal: Terminal, { items }: Listed): Promise<void> {
   const endings = items.flatMap((item) => {
     const { command = '', run } = endingOf(item) ?? {};
-    return run ? { command, run } : [];
+    return run ? { item, command, run } : [];
   });
   if (endings.length === 0) return;
+  const caller = await client.auth.whoAmI().catch(() => undefined);
+  const own = endings.findIndex(({ item }) => endsToken(item, caller?.token));
+  if (own >= 0) {
+    terminal.writeError('note: this includes the token that you are using');
+    // Every request after that one is rejected.
+    endings.push(...endings.splice(own, 1));
+  }
   const others = endings.length < items.length ? ', leaving those to end by hand' : '';
   const answer = await terminal.ask(`End ${counted(endings.length, 'item')} now${others}? [y/N] `, 'shown');
   if (!/^y(?:es)?$/i.test(answer?.trim() ?? '')) return;
@@ -92,4 +99,10 @@ async function offerToEnd(client: QuorateClient, terminal: Terminal, { items }: 
     }
   }
   if (failed > 0) throw new CommandError(`the change was made, but ${counted(failed, 'item')} could not be ended`);
+}
+
+/** A derived token ends with its rule, whose name it extends. */
+function endsToken({ kind, name, details: [user] }: RemainingItem, token: TokenInfo | undefined): boolean {
+  if (kind !== 'token' || !token || token.user !== user) return false;
+  return name === (token.derived ? token.name.slice(0, token.name.lastIndexOf('/')) : token.name);
 }

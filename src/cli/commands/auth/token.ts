@@ -2,7 +2,6 @@ import { lstatSync } from 'node:fs';
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import { NEVER_MS } from '../../../base/auth/never.js';
 import { replaceFile } from '../../../base/system/replace-file.js';
-import { shellWord } from '../../../base/text/shell-word.js';
 import { visibleName } from '../../../base/text/visible-name.js';
 import { errorMessage } from '../../../base/thrown.js';
 import type { QuorateClient, TokenInfo } from '../../../client/index.js';
@@ -14,6 +13,7 @@ import { duration, filePath, pair } from '../../../terminal/parse.js';
 import { type Session, withClient } from '../../../terminal/session.js';
 import type { Terminal } from '../../../terminal/terminal.js';
 import { authName, checkTokenName, lines, permissionsText, repeated, ruleText } from '../../auth/names.js';
+import { revokeTokenLine } from '../../remains/endings.js';
 import { type KeepOptions, keepOption, takeAway } from '../../remains/take-away.js';
 
 interface CreateOptions {
@@ -195,8 +195,7 @@ async function namesakeNotes(client: QuorateClient, user: string, name: string):
   return tokens
     .filter((token) => token.name === name && token.user !== user)
     .map((token) => {
-      const [owner, words] = [`--for ${shellWord(token.user)}`, shellWord(name)];
-      const command = `quorate token revoke ${name.startsWith('-') ? `${owner} -- ${words}` : `${words} ${owner}`}`;
+      const command = revokeTokenLine(name, token.user);
       return escapeControls(
         `note: ${visibleName(token.user)} has a token named ${visibleName(name)}, which was not revoked; to revoke it: ${command}`,
       );
