@@ -1,7 +1,9 @@
+import path from 'node:path';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { z } from 'zod';
 import { connect, type QuorateClient } from '../../src/client/index.js';
 import { TestCluster } from '../support/cluster.js';
+import { restoreInPlace, saveBackup } from '../support/restore.js';
 import {
   confirm,
   describeInBrowser,
@@ -179,6 +181,31 @@ describeInBrowser('configuration management in the console', (visit) => {
     await confirm(page, 'Withdraw');
     await sees(page, 'was withdrawn');
     expect(await stored('prod/banner')).toBe('hello');
+  });
+
+  it('resumes the changes that a restore has held, and says beforehand whether that publishes them', async () => {
+    const restored = await TestCluster.start({ members: 1 });
+    onTestFinished(() => restored.stop());
+    const { proposals } = restored.client().config;
+    const late = await proposals.propose([{ name: 'prod/banner', put: 'sale' }], { at: '+30m' });
+    const ended = await proposals.propose([{ name: 'prod/debug', put: 'on' }], { at: '+30m', until: '+45m' });
+    const file = path.join(restored.directory, 'backup.snapshot');
+    await saveBackup(restored, file);
+    await restoreInPlace(restored, file, { clockAheadMs: 3_600_000 });
+
+    const visitor = await visit(restored.endpoints);
+    for (const [{ id }, effect, outcome] of [
+      [late, 'so it is published immediately', 'was published'],
+      [ended, 'is not published', 'is outdated'],
+    ] as const) {
+      const page = await visitor.open(`/proposals/${id}`);
+      await sees(page.locator('h1'), 'is held');
+      await press(page, 'Resume');
+      await sees(page.getByRole('dialog'), effect);
+      await expectAccessible(page);
+      await press(page.getByRole('dialog'), 'Resume');
+      await sees(page.locator('h1'), outcome);
+    }
   });
 
   // This test must run last, because it enables authentication.

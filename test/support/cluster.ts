@@ -101,7 +101,7 @@ export interface TestClusterOptions {
     | { readonly clients?: 'optional' | 'required'; readonly plain?: readonly string[]; readonly xds?: object };
 }
 
-interface BootOptions {
+export interface BootOptions {
   readonly clockAheadMs?: number;
   readonly flags?: readonly string[];
   readonly preload?: URL;

@@ -134,8 +134,7 @@ function Renew({ of: { namespace, id, comment, atMs }, onClose }: Props) {
 }
 
 function Resume({ of, onClose }: Props) {
-  const isLate = (of.atMs ?? 0) <= useStore(now);
-  const when = missingApprovals(of) > 0 ? 'as soon as it has enough approvals' : 'immediately';
+  const effect = effectOfResuming(of, useStore(now));
   return (
     <WriteDialog
       title={`Resume proposal ${of.id}?`}
@@ -145,12 +144,17 @@ function Resume({ of, onClose }: Props) {
       send={(requestId) => api('POST /proposals/{id}/resume', { id: String(of.id), requestId })}
       onClose={onClose}
     >
-      <p>
-        Check first that nobody withdrew this change in the history that was lost.{' '}
-        {isLate ? `Its scheduled time has passed, so it is published ${when}.` : 'It keeps its scheduled time.'}
-      </p>
+      <p>Check first that nobody withdrew this change in the history that was lost. {effect}</p>
     </WriteDialog>
   );
+}
+
+function effectOfResuming(proposal: Proposal, nowMs: number): string {
+  const { atMs = 0, untilMs } = proposal;
+  if (atMs > nowMs) return 'It keeps its scheduled time.';
+  if (untilMs && untilMs <= nowMs) return 'Its end time has passed, so it becomes outdated and is not published.';
+  const when = missingApprovals(proposal) > 0 ? 'as soon as it has enough approvals' : 'immediately';
+  return `Its scheduled time has passed, so it is published ${when}.`;
 }
 
 function Withdraw({ of: { id, state, why }, onClose }: Props) {

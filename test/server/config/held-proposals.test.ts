@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest';
 import type { ClusterCondition } from '../../../src/client/index.js';
 import { runCli } from '../../cli/run-cli.js';
+import { document, publish } from '../../core/machine/builders.js';
 import { startMember } from '../secrets/fixture.js';
 import { outcomeText } from './config-member.js';
 
@@ -13,7 +14,7 @@ async function start() {
   await root.config.put(name, '1');
   return {
     ...root,
-    value: async (document = name) => (await root.config.get(document))?.text(),
+    value: async (of = name) => (await root.config.get(of))?.text(),
     /** Does what the leader's timer does in two hours. */
     announce: (id: number) =>
       root.replica.apply({ kind: 'proposalMove', move: 'due', id, names: [], nowMs: Date.now() + 2 * hourMs }),
@@ -37,7 +38,12 @@ it('a restore holds a scheduled change until a person resumes it', async () => {
   expect(await held(userWith('config read dev').http)).toEqual([]);
 
   expect((await userWith('config read prod').command(`config resume ${id}`)).code).toBe(6);
-  expect((await command(`config resume ${id} --if-step 1`)).code).toBe(2);
+  for (const flag of ['--if-step 1', '--comment lost'])
+    expect((await command(`config resume ${id} ${flag}`)).code).toBe(2);
+  expect(await command(`config resume ${id + 100}`)).toMatchObject({
+    code: 3,
+    errors: expect.stringContaining('to resume a release'),
+  });
   for (const _ of ['first', 'repeated'])
     expect((await userWith('config write prod').command(`config resume ${id}`)).output).toContain('scheduled time');
   expect(await held()).toEqual([]);
@@ -45,6 +51,14 @@ it('a restore holds a scheduled change until a person resumes it', async () => {
   announce(id);
   expect(await value()).toBe('9');
   expect(await outcomeText(config.proposals.resume(id))).toMatch(/^PROPOSAL_ENDED/);
+});
+
+it('a change that is resumed after its time is reported as due', async () => {
+  const { replica, command } = await start();
+  const terms = { atMs: Date.now() - hourMs, untilMs: 0, approvals: 0, override: '' };
+  const { revision } = replica.apply({ ...publish([document(name, '9')]), kind: 'propose', terms, replaces: 0 });
+  replica.fork();
+  expect((await command(`config resume ${revision}`)).output).toContain(`proposal ${revision} is due`);
 });
 
 it('a held change is not published by its last approval, and can be withdrawn', async () => {

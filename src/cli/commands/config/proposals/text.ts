@@ -47,11 +47,11 @@ function missing({ approvalsNeeded, approvers }: Proposal): number {
 }
 
 function stateText(proposal: Proposal): string {
-  const { state, changes, rollout, revision } = proposal;
+  const { state, changes, rollout, revision, atMs = 0 } = proposal;
   if (proposal.held) return 'is held';
   if (state === 'WAITING' && proposal.why) return 'is postponed';
-  if (state === 'WAITING')
-    return `is waiting for ${missing(proposal) > 0 ? counted(missing(proposal), 'approval') : 'its scheduled time'}`;
+  if (state === 'WAITING' && missing(proposal) > 0) return `is waiting for ${counted(missing(proposal), 'approval')}`;
+  if (state === 'WAITING') return atMs > Date.now() ? 'is waiting for its scheduled time' : 'is due';
   if (state === 'OUTDATED') return 'is outdated';
   if (state === 'EXPIRED') return 'was reverted';
   if (state === 'WITHDRAWN') return 'is closed';

@@ -1,5 +1,6 @@
 /** `config advance`, `promote`, `abort`, `pause` and `resume`. */
 import { Argument, type Command, Option } from 'commander';
+import { QuorateError } from '../../../../base/errors.js';
 import type { MoveReleaseOptions, ReleaseMove } from '../../../../client/index.js';
 import { callCommand } from '../../../../terminal/call.js';
 import { CommandError, CommandExit, usage } from '../../../../terminal/exit-codes.js';
@@ -46,12 +47,20 @@ export function moveCommand(move: ReleaseMove): (terminal: Terminal) => Command 
       .action((target: DocumentName | number, options: Options, self: Command) => {
         if (typeof target !== 'number')
           return withClient(self, terminal, (session) => moveRelease(session, target, move, options));
-        if (options.ifStep || options.override) throw usage('--if-step and --override apply only to a release');
-        return withClient(self, terminal, async ({ client, printResult }) => {
-          const proposal = await client.config.proposals.resume(target);
-          printResult(proposalJson(proposal), () => proposalText(proposal));
-        });
+        if (options.ifStep || options.override || options.author || options.comment)
+          throw usage('--author, --comment, --if-step and --override apply only to a release');
+        return withClient(self, terminal, (session) => resumeProposal(session, target));
       });
+}
+
+async function resumeProposal({ client, printResult }: Session, id: number): Promise<void> {
+  const proposal = await client.config.proposals.resume(id).catch((error: unknown) => {
+    if (!(error instanceof QuorateError) || error.reason !== 'PROPOSAL_NOT_FOUND') throw error;
+    // A restore lists the releases by their IDs too.
+    const advice = 'to resume a release, specify one of its documents as namespace/key';
+    throw new QuorateError(error.reason, `${error.message}; ${advice}`, error.metadata);
+  });
+  printResult(proposalJson(proposal), () => proposalText(proposal));
 }
 
 function documentOrId(text: string): DocumentName | number {
