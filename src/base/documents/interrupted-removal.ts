@@ -27,10 +27,12 @@ export function interruptedRemoval(cause: QuorateError, namespace: string, progr
 }
 
 function progressText({ erased, remaining, total }: RemovalProgress): string {
+  if (total === 0) return 'it had no documents, but some of its other records may be erased for good';
   if (remaining === undefined)
     return erased > 0
       ? `at least ${erased} of its ${total} documents are erased for good`
       : `any of its ${total} documents may be erased for good`;
-  const rest = remaining > 0 ? `${remaining} remain, with its settings` : 'some of its other records remain';
-  return `${erased} of its ${total} documents are erased for good, and ${rest}`;
+  const documents = remaining === 1 ? '1 remains' : `${remaining} remain`;
+  const rest = remaining > 0 ? `${documents}, with its settings` : 'some of its other records remain';
+  return `${erased} of its ${total} documents ${erased === 1 ? 'is' : 'are'} erased for good, and ${rest}`;
 }

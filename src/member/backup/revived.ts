@@ -1,4 +1,4 @@
-/** Finds the releases, scheduled changes and locks in a backup that may have ended since, and that a restore therefore brings back. */
+/** Finds the releases, scheduled changes and locks that a restore brings back, although they may have ended since. */
 import { type Key, keyBytes, NO_LEASE } from '../../base/ids.js';
 import { isReserved } from '../../core/machine/kv/reserved.js';
 import { lockRoot } from '../../core/model/consul-keys.js';

@@ -1,5 +1,6 @@
 /** What a removal leaves for the next owner of the name, and for the administrator. */
 import { describe, expect, it, vi } from 'vitest';
+import { interruptedRemoval } from '../../../src/base/documents/interrupted-removal.js';
 import { QuorateError } from '../../../src/base/errors.js';
 import type { Key, Revision } from '../../../src/base/ids.js';
 import { limits } from '../../../src/base/limits.js';
@@ -144,6 +145,13 @@ describe('an interrupted removal', () => {
     await expect(http.call('DELETE /namespaces/{namespace}', { namespace: 'big' })).rejects.toThrow(
       `${perStep} of its ${2 * perStep} documents are erased`,
     );
+  });
+
+  it.each([
+    [{ erased: 0, remaining: undefined, total: 0 }, 'it had no documents, but some of its other records may be erased'],
+    [{ erased: 1, remaining: 1, total: 2 }, '1 of its 2 documents is erased for good, and 1 remains'],
+  ])('describes %j', (progress, text) => {
+    expect(interruptedRemoval(new QuorateError('NO_QUORUM', 'no leader'), 'big', progress).message).toContain(text);
   });
 
   it('is an ordinary rejection if the first step fails', async () => {
