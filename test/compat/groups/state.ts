@@ -7,7 +7,7 @@ import { MixedCluster } from '../mixed-cluster.js';
 import { enableAuth, expectAuthEnforced, runAsRoot } from '../scenario/resume.js';
 import { Session } from '../scenario/session.js';
 import { readRecords, resumeSteps, scenarioMembers, writeRecords } from '../scenario/stages.js';
-import { expectRestoredValues, expectSameValues, withReleasesPaused } from '../scenario/transcripts.js';
+import { afterRestore, expectRestoredValues, expectSameValues } from '../scenario/transcripts.js';
 import { createMasterKey } from '../scenario/write.js';
 import type { Version } from '../versions.js';
 import { expectDump } from './expect-dump.js';
@@ -57,7 +57,7 @@ export async function state({ versions, checks }: Play): Promise<void> {
   await sessionAt(restored, 'new').cli('snapshot restore old.snapshot');
   // A restore skips ahead and compacts, so only the current state is the same.
   const { keys, leases, documents, services } = contents;
-  await expectIntact('snapshot', restored, { keys: withReleasesPaused(keys), leases, documents, services });
+  await expectIntact('snapshot', restored, { keys: afterRestore(keys, before), leases, documents, services });
   await expectUsable('snapshot', restored);
   await restored.down();
 }

@@ -1,4 +1,7 @@
 /** Compares the transcripts of two sessions. The newer one may have additional fields. */
+import { revision } from '../../../src/base/ids.js';
+import { catalog } from '../../../src/core/model/messages/catalog.js';
+import { proposalKey } from '../../../src/core/model/proposal.js';
 import type { Checks } from '../checks.js';
 import { isRecord, typeOf } from '../difference.js';
 import { expectRecorded } from '../recorded.js';
@@ -20,7 +23,7 @@ export function expectSameValues(checks: Checks, what: string, before: Noted, af
 
 /** For a session that reads the same data after a restore, which skips ahead and compacts the cluster's revision. */
 export function expectRestoredValues(checks: Checks, what: string, before: Noted, after: Noted): Promise<void> {
-  const transcript = new Map([...before.transcript].map(([request, result]) => [request, withReleasesPaused(result)]));
+  const transcript = new Map(afterRestore([...before.transcript], before));
   const restored = {
     transcript: new Map([...after.transcript].map(([request, result]) => [request, withoutRestore(result)])),
   };
@@ -34,10 +37,25 @@ function withoutRestore(result: unknown): unknown {
   return { ...result, body: { ...result.body, changes } };
 }
 
-/** A restore pauses the running releases and holds the scheduled proposals, which rewrites their records. */
-export function withReleasesPaused<Value>(value: Value): Value {
+function isScheduledProposal(item: Record<string, unknown>): boolean {
+  return item.state === 'WAITING' && 'approvers' in item && Boolean(item.atMs);
+}
+
+/** Returns the record keys of the scheduled proposals that appear in a value. */
+function scheduledKeysIn(value: unknown): string[] {
+  if (isRecord(value) && isScheduledProposal(value))
+    return [proposalKey({ namespace: String(value.namespace), id: revision(Number(value.id)) })];
+  return isRecord(value) || Array.isArray(value) ? Object.values(value).flatMap(scheduledKeysIn) : [];
+}
+
+/**
+ * A restore pauses the running releases and holds the scheduled proposals, which rewrites their records.
+ * @param session has listed the proposals before the restore
+ */
+export function afterRestore<Value>(value: Value, session: Noted): Value {
+  const held = new Set(scheduledKeysIn([...session.transcript.values()]));
   const isRecordKey = (key: unknown) =>
-    typeof key === 'string' && /^\/quorate\/(release\/|proposal\/[^/]+\/\d+$)/.test(key);
+    typeof key === 'string' && (key.startsWith('/quorate/release/') || held.has(key));
   const visit = (item: unknown): unknown => {
     if (Array.isArray(item))
       return isRecordKey(item[0])
@@ -45,10 +63,7 @@ export function withReleasesPaused<Value>(value: Value): Value {
         : item.map(visit);
     if (!isRecord(item)) return item;
     if (isRecord(item.key) && isRecordKey(item.key.text)) return { key: item.key };
-    if (item.state === 'WAITING' && 'approvers' in item && item.atMs) {
-      const { why, ...unchanged } = item;
-      return unchanged;
-    }
+    if (isScheduledProposal(item)) return { ...item, why: catalog.heldAfterFork() };
     if (item.state !== 'RUNNING' || !('byGuard' in item))
       return Object.fromEntries(Object.entries(item).map(([field, each]) => [field, visit(each)]));
     const { movedAtMs, movedBy, movedByUser, why, ...unchanged } = item;
