@@ -26,7 +26,10 @@ export function onStop(stop: () => void | Promise<void>): Component {
 
 /** Starts components in order, runs their periodic work, and stops them in reverse. */
 export class ComponentRunner {
-  private readonly timers = new Map<Component, NodeJS.Timeout>();
+  /** Work with the same interval shares a timer, because waking up is most of an idle member's cost. */
+  private readonly timers = new Map<number, NodeJS.Timeout>();
+  private readonly running = new Map<Component, PeriodicWork>();
+  private readonly busy = new Set<Component>();
 
   constructor(
     private readonly components: readonly Component[],
@@ -36,27 +39,38 @@ export class ComponentRunner {
   async start(): Promise<void> {
     for (const component of this.components) {
       await component.start?.();
-      if (component.periodic) this.timers.set(component, this.schedule(component, component.periodic));
+      if (component.periodic) this.schedule(component, component.periodic);
     }
   }
 
   async stop(graceMs: number): Promise<void> {
-    for (const component of this.components.toReversed()) {
-      clearInterval(this.timers.get(component));
-      await component.stop?.(graceMs);
+    try {
+      for (const component of this.components.toReversed()) {
+        this.running.delete(component);
+        await component.stop?.(graceMs);
+      }
+    } finally {
+      for (const timer of this.timers.values()) clearInterval(timer);
+      this.timers.clear();
     }
   }
 
-  private schedule({ waitsUntilCurrent }: Component, { everyMs, run }: PeriodicWork): NodeJS.Timeout {
-    let isBusy = false;
-    const onSettled = (): void => {
-      isBusy = false;
-    };
-    return setInterval(() => {
-      if (isBusy || (waitsUntilCurrent && !this.member.isCurrent)) return;
+  private schedule(component: Component, work: PeriodicWork): void {
+    const { everyMs } = work;
+    this.running.set(component, work);
+    if (this.timers.has(everyMs)) return;
+    const timer = setInterval(() => this.runAll(everyMs), everyMs);
+    this.timers.set(everyMs, timer);
+  }
+
+  private runAll(intervalMs: number): void {
+    for (const [component, { everyMs, run }] of this.running) {
+      if (everyMs !== intervalMs || this.busy.has(component)) continue;
+      if (component.waitsUntilCurrent && !this.member.isCurrent) continue;
       const result = run();
-      isBusy = result instanceof Promise;
-      if (result instanceof Promise) void result.finally(onSettled);
-    }, everyMs);
+      if (!(result instanceof Promise)) continue;
+      this.busy.add(component);
+      void result.finally(() => this.busy.delete(component));
+    }
   }
 }
