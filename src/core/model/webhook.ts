@@ -40,7 +40,7 @@ export interface Webhook extends WebhookSettings {
   /** Increases with every change by an administrator. */
   readonly version: number;
   readonly createdAtMs: number;
-  /** Who set the URL. Absent if that was below feature level 22. */
+  /** The credentials that set the URL. Absent if that was below feature level 22. */
   readonly madeBy?: Authorship;
   /** After a rotation, requests are also signed with the previous secret for a while. */
   readonly previous?: { readonly secret: string; readonly untilMs: number } | undefined;

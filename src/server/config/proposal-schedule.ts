@@ -121,7 +121,7 @@ export class ProposalSchedule {
     const { replica, merge } = this.options;
     const proposal = replica.machine.proposals.get(id);
     if (!proposal) return true;
-    // Once the proposal says that it is held, further commands would only fill the log.
+    // Once the proposal says that it waits for a freeze, further commands would only fill the log.
     if (waitsForFreeze(proposal) && heldBy({ rules: replica.machine.rules, wallMs: nowMs }, proposal.changes)) {
       this.postpone(id, displayText(proposal.why), retryMs);
       return true;
