@@ -105,6 +105,9 @@ export interface BootOptions {
   readonly clockAheadMs?: number;
   readonly flags?: readonly string[];
   readonly preload?: URL;
+  /** A command prefix, such as a `Cgroup`'s `launcher`. */
+  readonly launcher?: readonly string[];
+  readonly nodeFlags?: readonly string[];
   /** The `quorate` command of another version. */
   readonly script?: string | undefined;
 }
@@ -258,7 +261,8 @@ export class TestCluster {
   }
 
   /** Starts the process of a member. */
-  boot(name: string, { clockAheadMs, flags = [], preload, script }: BootOptions = {}): void {
+  boot(name: string, options: BootOptions = {}): void {
+    const { clockAheadMs, flags = [], preload, script, launcher = [], nodeFlags = [] } = options;
     const { client, peer } = this.member(name);
     const joining = this.joins(name) ? ['--join', this.endpoints.join(','), '--client', client, '--peer', peer] : [];
     const command = script ?? (this.faults ? unbundledMain : main);
@@ -282,7 +286,7 @@ export class TestCluster {
     const bounds = this.limits
       ? { QUORATE_LIMITS: JSON.stringify({ file: limitsFile(command), values: this.limits }) }
       : {};
-    const line = [process.execPath, ...imports, ...args, ...flags];
+    const line = [...launcher, process.execPath, ...nodeFlags, ...imports, ...args, ...flags];
     const limit = this.openFiles === undefined ? [] : ['sh', '-c', `ulimit -n ${this.openFiles}; exec "$@"`, 'sh'];
     const env = { ...detour, ...bounds, ...syncs, ...faults, ...clock };
     const { pid, exited } = this.processes.start(name, [...limit, ...line], { env });

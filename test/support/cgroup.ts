@@ -1,0 +1,141 @@
+/**
+ * A cgroup (v1 or v2) that limits one member, as a container runtime would. It is a child of this process's cgroup, so
+ * the limits of that one still apply.
+ */
+import { randomUUID } from 'node:crypto';
+import { existsSync, mkdirSync, readFileSync, rmdirSync, writeFileSync } from 'node:fs';
+import path from 'node:path';
+
+export interface CgroupLimits {
+  /** Swap is disabled, as on Kubernetes. */
+  readonly memoryBytes?: number;
+  readonly cores?: number;
+}
+
+type Controller = 'memory' | 'cpu';
+
+interface Directory {
+  readonly path: string;
+  readonly version: 1 | 2;
+}
+
+/** The CFS period of Docker and Kubernetes. */
+const periodUs = 100_000;
+
+const read = (...file: string[]): string => readFileSync(path.join(...file), 'utf8');
+
+/**
+ * Returns this process's cgroup for a controller.
+ * @param proc stands in for /proc/self
+ * @throws if the children of that cgroup cannot use the controller
+ */
+export function ownCgroup(controller: Controller, proc = '/proc/self'): Directory {
+  const groups = [...read(proc, 'cgroup').matchAll(/^\d+:([^:]*):(.*)$/gm)];
+  const v1 = groups.find(([, controllers = '']) => controllers.split(',').includes(controller));
+  const own = (v1 ?? groups.find(([, controllers]) => controllers === ''))?.[2];
+  const mounts = [...read(proc, 'mountinfo').matchAll(/^(?:\S+ ){3}(\S+) (\S+) .* - (cgroup2?) \S+ (\S+)$/gm)];
+  const [, root, mountPoint] =
+    mounts.find(([, , , type, options = '']) => (v1 ? options.split(',').includes(controller) : type === 'cgroup2')) ??
+    [];
+  if (!own || !root || !mountPoint) throw new Error(`the ${controller} controller of cgroups is not mounted`);
+  const directory = path.join(mountPoint, path.relative(root, own));
+  if (!v1 && !read(directory, 'cgroup.subtree_control').split(/\s/).includes(controller))
+    throw new Error(
+      `the children of ${directory} have no ${controller} controller: with cgroup v2, start this from a shell in the host's root cgroup`,
+    );
+  return { path: directory, version: v1 ? 1 : 2 };
+}
+
+export class Cgroup {
+  private readonly directories = new Map<Controller, Directory>();
+
+  /** @param proc stands in for /proc/self */
+  constructor({ memoryBytes, cores }: CgroupLimits, proc?: string) {
+    const name = `quorate-test-${randomUUID()}`;
+    const create = (controller: Controller): void => {
+      const parent = ownCgroup(controller, proc);
+      const directory = { ...parent, path: path.join(parent.path, name) };
+      mkdirSync(directory.path, { recursive: true });
+      this.directories.set(controller, directory);
+    };
+    try {
+      if (memoryBytes !== undefined) {
+        create('memory');
+        this.limitMemory(memoryBytes);
+      }
+      if (cores !== undefined) {
+        create('cpu');
+        this.limitCpu(cores);
+      }
+    } catch (error) {
+      this.remove();
+      throw error;
+    }
+  }
+
+  /** A command prefix that runs the rest of the command line in this cgroup, with the same process ID. */
+  get launcher(): string[] {
+    return this.paths.flatMap((each) => ['sh', '-c', 'echo $$ > "$0/cgroup.procs" && exec "$@"', each]);
+  }
+
+  /** Changes the quota of a cgroup that was created with `cores`. Infinity lifts it. */
+  limitCpu(cores: number): void {
+    const { path: directory, version } = this.directory('cpu');
+    const quotaUs = Number.isFinite(cores) ? Math.round(cores * periodUs) : undefined;
+    if (version === 2) writeFileSync(path.join(directory, 'cpu.max'), `${quotaUs ?? 'max'} ${periodUs}`);
+    else {
+      writeFileSync(path.join(directory, 'cpu.cfs_period_us'), String(periodUs));
+      writeFileSync(path.join(directory, 'cpu.cfs_quota_us'), String(quotaUs ?? -1));
+    }
+  }
+
+  /** The number of processes that the kernel has killed for lack of memory. */
+  get oomKills(): number {
+    return this.counter('memory', ['memory.oom_control', 'memory.events'], 'oom_kill');
+  }
+
+  /** The memory that the kernel cannot reclaim, without its own. */
+  get anonymousBytes(): number {
+    return this.counter(
+      'memory',
+      ['memory.stat', 'memory.stat'],
+      this.directory('memory').version === 1 ? 'rss' : 'anon',
+    );
+  }
+
+  get throttledPeriods(): number {
+    return this.counter('cpu', ['cpu.stat', 'cpu.stat'], 'nr_throttled');
+  }
+
+  /** Its processes must have exited. */
+  remove(): void {
+    for (const each of this.paths) rmdirSync(each);
+    this.directories.clear();
+  }
+
+  private get paths(): string[] {
+    return [...new Set([...this.directories.values()].map((each) => each.path))];
+  }
+
+  private limitMemory(bytes: number): void {
+    const { path: directory, version } = this.directory('memory');
+    writeFileSync(path.join(directory, version === 1 ? 'memory.limit_in_bytes' : 'memory.max'), String(bytes));
+    // The file is missing if the kernel does not account for swap. In v1, it limits the sum of memory and swap.
+    const swap = path.join(directory, version === 1 ? 'memory.memsw.limit_in_bytes' : 'memory.swap.max');
+    if (existsSync(swap)) writeFileSync(swap, String(version === 1 ? bytes : 0));
+  }
+
+  private counter(controller: Controller, files: readonly [v1: string, v2: string], name: string): number {
+    const { path: directory, version } = this.directory(controller);
+    const file = version === 1 ? files[0] : files[1];
+    const value = new RegExp(`^${name} (\\d+)$`, 'm').exec(read(directory, file))?.[1];
+    if (value === undefined) throw new Error(`${path.join(directory, file)} has no ${name}`);
+    return Number(value);
+  }
+
+  private directory(controller: Controller): Directory {
+    const found = this.directories.get(controller);
+    if (!found) throw new Error(`this cgroup was created without a ${controller} limit`);
+    return found;
+  }
+}
