@@ -91,6 +91,20 @@ it('stops if an instance does not come back', async () => {
   expect(events('lost').slice(3)).toEqual(['down one', 'exit one', 'crash fatal', 'crash one']);
 });
 
+it('an instance that receives a change late does not try it after another was lost', async () => {
+  await runInstances('late', 2);
+  const [first, late] = started;
+  late?.signal('SIGSTOP');
+  try {
+    await config.put('prod/late/phase', 'fatal');
+    await first?.ended();
+  } finally {
+    late?.signal('SIGCONT');
+  }
+  await until('the other decides', () => reporting('did not come back') === 1 || events('late').length > 6);
+  expect(events('late').slice(2)).toEqual(['down one', 'exit one', 'crash fatal', 'crash one']);
+});
+
 it('config env stops the children of a shell', async () => {
   await config.put('prod/env/phase', 'one');
   const line = 'PORT=0 QUORATE_INSTANCE=prod/env "$0" server.mjs; true';

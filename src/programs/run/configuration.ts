@@ -9,7 +9,7 @@ import { CommandError } from '../../terminal/exit-codes.js';
 import { SyncDirectory } from '../sync/directory.js';
 import { runHook } from '../sync/hook.js';
 import { hookOf } from '../sync/hook-options.js';
-import { Sync, type SyncEvent } from '../sync/sync.js';
+import { type Change, Sync, type SyncEvent } from '../sync/sync.js';
 import type { ConfigurationOptions } from './configuration-options.js';
 import type { Reloader } from './reloader.js';
 import { aborted } from './signals.js';
@@ -74,8 +74,8 @@ export class Configuration {
       report,
       secrets: options.secrets,
       reload: this.reload.bind(this),
-      coordinate: (documents: Documents, activate: () => Promise<void>, isRollback: boolean) =>
-        options.restart && this.reloader ? this.reloader.inTurn(documents, activate, isRollback) : activate(),
+      coordinate: (change: Change, activate: () => Promise<void>) =>
+        options.restart && this.reloader ? this.reloader.inTurn(change, activate) : activate(),
     };
     const scope = options.env && variableScope(options.env, options);
     const validate = scope && ((documents: Documents) => variablesOf(documents.values(), scope, options));

@@ -4,10 +4,11 @@ import { Serial } from '../../base/async/serial.js';
 import { timeoutSignal } from '../../base/async/timers.js';
 import { formatDuration } from '../../base/text/duration.js';
 import { errorMessage } from '../../base/thrown.js';
-import type { Documents } from '../../client/binding/document-tree.js';
 import type { Registration } from '../../client/registry/registration.js';
 import { Rejection } from '../sync/rejection.js';
-import { changeIdOf, RestartTurns, reasonOf } from './restart-turns.js';
+import type { Change } from '../sync/sync.js';
+import { reasonOf } from './restart-outcomes.js';
+import { changeIdOf, RestartTurns } from './restart-turns.js';
 import type { RunOptions } from './runner.js';
 import { waitForChecks } from './start-check.js';
 import type { Supervisor } from './supervisor.js';
@@ -42,12 +43,12 @@ export class Reloader {
    * Runs `activate`, which installs the documents and calls restart(), when it is this instance's turn.
    * @throws Rejection if another instance has failed with these documents, unless they are a rollback
    */
-  inTurn(documents: Documents, activate: () => Promise<void>, isRollback: boolean): Promise<void> {
+  inTurn(change: Change, activate: () => Promise<void>): Promise<void> {
     return this.changes.run(async () => {
       const { turns, stop } = this;
-      this.changeId = changeIdOf(documents);
+      this.changeId = changeIdOf(change.documents);
       try {
-        if (this.phase === 'serving') await turns?.take(this.changeId, stop, isRollback);
+        if (this.phase === 'serving') await turns?.take(this.changeId, change, stop);
         await activate();
       } finally {
         // Without a restart, nothing else withdraws the request for a turn.

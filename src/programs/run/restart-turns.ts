@@ -10,16 +10,9 @@ import { type Instance, type InstanceStatus, isUsable } from '../../client/regis
 import type { Registration } from '../../client/registry/registration.js';
 import type { RegistryView } from '../../client/registry/registry.js';
 import { Rejection } from '../sync/rejection.js';
+import type { Change } from '../sync/sync.js';
+import { RestartOutcomes, reasonOf, reasons } from './restart-outcomes.js';
 import { drain, type RunOptions } from './runner.js';
-
-/** Instances of different versions read these, each followed by the change's ID. Version 0.3.0 sends no ID. */
-const reasons = {
-  waiting: 'waiting to restart for configuration',
-  restarting: 'restart for new configuration',
-  failed: 'did not start with configuration',
-} as const;
-
-type Stage = keyof typeof reasons;
 
 const retryMs = 1_000;
 const pollMs = 100;
@@ -30,13 +23,9 @@ export function changeIdOf(documents: Documents): string {
   return createHash('sha256').update(versions.join('\n')).digest('hex').slice(0, 8);
 }
 
-export function reasonOf(stage: Stage, changeId: string): string {
-  return `${reasons[stage]} ${changeId}`;
-}
-
 export class RestartTurns {
-  /** The last instance that failed or disappeared in its restart. The change stays rejected until it is back. */
-  private lost: { readonly id: string; readonly changeId: string } | undefined;
+  /** The last change that cost an instance. It stays rejected until that instance is back. */
+  private harmful: RestartOutcomes | undefined;
   private isWaiting = false;
 
   constructor(
@@ -53,15 +42,41 @@ export class RestartTurns {
    * Waits until no other instance is restarting, or has waited longer.
    * @throws Rejection if the change has taken another instance out of service, unless it is a rollback
    */
-  async take(changeId: string, signal: AbortSignal, isRollback: boolean): Promise<void> {
-    const waiting = reasonOf('waiting', changeId);
+  async take(changeId: string, { afterRevision, isRollback }: Change, signal: AbortSignal): Promise<void> {
+    const { client, instance } = this.options;
+    const outcomes = this.harmful?.changeId === changeId ? this.harmful : new RestartOutcomes(changeId, afterRevision);
+    const history = client.registry.watch({
+      namespace: instance.namespace,
+      services: [instance.service],
+      afterRevision: outcomes.revision,
+      progress: true,
+      signal,
+    });
+    const over = new AbortController();
+    const read = async () => {
+      for await (const event of history) outcomes.observe(event);
+      throw new Error('the watch of the service has ended');
+    };
+    read().catch((error: unknown) => over.abort(error));
+    const stop = AbortSignal.any([signal, over.signal]);
+    try {
+      await this.waitForTurn(outcomes, isRollback, stop);
+      stop.throwIfAborted();
+    } finally {
+      history.close();
+      if (outcomes.lost.size > 0) this.harmful = outcomes;
+    }
+  }
+
+  private async waitForTurn(outcomes: RestartOutcomes, isRollback: boolean, signal: AbortSignal): Promise<void> {
+    const waiting = reasonOf('waiting', outcomes.changeId);
     const { status = 'UP', id } = this.options.instance;
     let reported: string | undefined;
     let sentWith: string | undefined;
-    await this.follow(changeId, signal, async (instances) => {
+    await this.follow(signal, async (instances, changedAt) => {
       const own = instances.get(id);
       const others = [...instances.values()].filter((each) => each !== own);
-      if (!isRollback) this.checkOthers(others, changeId);
+      if (!isRollback) checkOthers(others, outcomes, id);
       // An instance that gets no requests has no capacity to lose.
       if (this.isReplaced || (own && !isUsable(own))) return true;
       // Changes arrive in order, so a view that shows this request also shows all earlier ones.
@@ -75,9 +90,8 @@ export class RestartTurns {
       const ahead = others.find((each) => isAhead(each, own));
       if (ahead && ahead.id !== reported) this.options.report('waiting', `waiting for ${ahead.id} to restart first`);
       reported = ahead?.id;
-      return !ahead;
+      return !ahead && outcomes.revision >= changedAt;
     });
-    signal.throwIfAborted();
   }
 
   /** Starts the turn by taking the instance out of service. */
@@ -92,7 +106,7 @@ export class RestartTurns {
 
   /** Waits until the cluster's health checks pass again. Returns false if `signal` is aborted first. */
   passesChecks(signal: AbortSignal): Promise<boolean> {
-    return this.follow('', signal, async (instances) => instances.get(this.options.instance.id)?.health !== 'FAILING');
+    return this.follow(signal, async (instances) => instances.get(this.options.instance.id)?.health !== 'FAILING');
   }
 
   /** Sets the instance's status, and retries until that succeeds. Returns false if it gives up. */
@@ -110,24 +124,13 @@ export class RestartTurns {
     return false;
   }
 
-  private checkOthers(others: readonly Instance[], changeId: string): void {
-    const failed = others.find(({ statusReason }) => statusReason === reasonOf('failed', changeId));
-    if (failed) {
-      this.lost = { id: failed.id, changeId };
-      throw new Rejection(`not restarted, because ${failed.id} failed to start with this configuration`, {
-        retry: true,
-      });
-    }
-    const { lost } = this;
-    if (lost?.changeId === changeId && !others.some((each) => each.id === lost.id && isUsable(each)))
-      throw new Rejection(`not restarted, because ${lost.id} did not come back from its restart`, { retry: true });
-  }
-
-  /** Polls a live view of the service until `isDone` returns true. Returns false if `signal` is aborted first. */
+  /**
+   * Polls a live view of the service until `isDone` returns true. Returns false if `signal` is aborted first.
+   * @param isDone gets the instances, and the revision of their last change
+   */
   private async follow(
-    changeId: string,
     signal: AbortSignal,
-    isDone: (instances: RegistryView['current']) => Promise<boolean>,
+    isDone: (instances: RegistryView['current'], changedAt: number) => Promise<boolean>,
   ): Promise<boolean> {
     const { client, instance } = this.options;
     const view = client.registry.view(instance.namespace, instance.service, {
@@ -135,26 +138,31 @@ export class RestartTurns {
       allowStale: false,
       signal,
     });
-    const restarting = new Set<string>();
-    view.onChange(({ updated, removed }) => {
-      for (const { id, status, statusReason } of updated) {
-        if (statusReason === reasonOf('restarting', changeId)) restarting.add(id);
-        // A run that ends reports DOWN, and is then removed.
-        else if (status === 'DOWN' && restarting.has(id)) this.lost = { id, changeId };
-        else restarting.delete(id);
-      }
-      for (const { id } of removed) if (restarting.delete(id)) this.lost = { id, changeId };
+    let changedAt = 0;
+    view.onChange(({ revision }) => {
+      changedAt = revision;
     });
     try {
       for (; !signal.aborted; await pause(pollMs)) {
         if (view.closed) throw view.error ?? new Error('the watch of the service has ended');
-        if (view.revision > 0 && (await isDone(view.current))) return true;
+        if (view.revision > 0 && (await isDone(view.current, changedAt))) return true;
       }
       return false;
     } finally {
       view.close();
     }
   }
+}
+
+function checkOthers(others: readonly Instance[], { changeId, lost }: RestartOutcomes, ownId: string): void {
+  const failed = others.find(({ statusReason }) => statusReason === reasonOf('failed', changeId));
+  if (failed) {
+    lost.add(failed.id);
+    throw new Rejection(`not restarted, because ${failed.id} failed to start with this configuration`, { retry: true });
+  }
+  const missing = [...lost].find((id) => id !== ownId && !others.some((each) => each.id === id && isUsable(each)));
+  if (missing !== undefined)
+    throw new Rejection(`not restarted, because ${missing} did not come back from its restart`, { retry: true });
 }
 
 function isAhead({ id, status, statusReason, revision }: Instance, own: Instance): boolean {

@@ -30,6 +30,14 @@ import { SecretFiles } from './secret-files.js';
 
 export type SyncEvent = 'synced' | 'rejected' | 'trouble';
 
+/** A set of documents that is about to replace the installed one. */
+export interface Change {
+  readonly documents: Documents;
+  readonly isRollback: boolean;
+  /** No consumer can have received these documents before this revision. */
+  readonly afterRevision: number;
+}
+
 export interface SyncOptions {
   readonly scope: BindingScope;
   /** Default: the connection's identity. */
@@ -50,9 +58,7 @@ export interface SyncOptions {
    * Calls `activate`, which installs and reloads the documents, at the right time. It may also reject them, unless they
    * are a rollback.
    */
-  readonly coordinate?:
-    | ((documents: Documents, activate: () => Promise<void>, isRollback: boolean) => Promise<void>)
-    | undefined;
+  readonly coordinate?: ((change: Change, activate: () => Promise<void>) => Promise<void>) | undefined;
   /** The secrets that `$secret` references may resolve to. */
   readonly secrets?: readonly string[] | undefined;
   /** How long to wait for the first response from the cluster. */
@@ -99,6 +105,8 @@ export class Sync {
   /** True from a start with the files of a release until the cluster tells whether that release is still open. */
   private isUnconfirmed = false;
   private isPinned = false;
+  /** The last revision that was confirmed while every publication had been applied. */
+  private quietRevision = 0;
   private fallingBack = Promise.resolve();
   /** Set while the cluster has no documents in the scope. */
   private foundNothing: Error | undefined;
@@ -287,7 +295,10 @@ export class Sync {
     this.expectEvent(idleTimeoutMs);
     if (this.outage !== undefined) this.options.report('trouble', 'the cluster is responding again');
     this.outage = this.stall = undefined;
-    if (event.kind === 'progress') return;
+    if (event.kind === 'progress') {
+      if (this.arrived.length === 0 && this.publications.heldKeys.length === 0) this.quietRevision = event.revision;
+      return;
+    }
     this.checkCache();
     this.revision = event.revision;
     if (event.kind === 'snapshot') this.keepLost(event.items);
@@ -457,7 +468,10 @@ export class Sync {
     await directory?.check(documents, check && ((staged) => runHook(check, staged, documents, signal)));
     signal.throwIfAborted();
     const activate = () => this.activate(documents, isRollback);
-    await (coordinate ? coordinate(documents, activate, isRollback) : activate());
+    // A deletion or a changed secret is later than the documents' own revisions.
+    let afterRevision = this.quietRevision;
+    for (const { since } of documents.values()) afterRevision = Math.max(afterRevision, since);
+    await (coordinate ? coordinate({ documents, isRollback, afterRevision }, activate) : activate());
   }
 
   private async activate(documents: Documents, isRollback: boolean): Promise<void> {
