@@ -11,7 +11,7 @@
  * - `failed`: a check fails, or the instance reports that it is DOWN.
  * - `withdrawn`: it is out of service on purpose, through a drain or an operator's override.
  */
-export type Condition = 'serving' | 'preserved' | 'starting' | 'failed' | 'withdrawn';
+export type InstanceCondition = 'serving' | 'preserved' | 'starting' | 'failed' | 'withdrawn';
 
 /** The fields of an instance that determine its condition, with enum values by name. */
 export interface Vitals {
@@ -25,7 +25,7 @@ export interface Vitals {
 }
 
 /** An unknown status or health counts as failed. */
-export function conditionOf({ status, health, mark: override }: Vitals): Condition {
+export function conditionOf({ status, health, mark: override }: Vitals): InstanceCondition {
   if (status !== 'UP') {
     if (override || status === 'DRAINING') return 'withdrawn';
     return status === 'STARTING' ? 'starting' : 'failed';
@@ -36,7 +36,7 @@ export function conditionOf({ status, health, mark: override }: Vitals): Conditi
 }
 
 /** Whether an instance in this condition should receive requests. */
-export function isInService(condition: Condition): boolean {
+export function isInService(condition: InstanceCondition): boolean {
   switch (condition) {
     case 'serving':
     case 'preserved':

@@ -12,7 +12,7 @@ import { Notice, ReadFailure } from '../ui/notice.js';
 import { ComparedEntry } from './compared-entry.js';
 import { CopyReview } from './copy-review.js';
 import {
-  type Comparison,
+  type ComparedNamespaces,
   type Direction,
   hasLayers,
   identityOf,
@@ -55,7 +55,7 @@ export function Differences({ direction }: { direction: Direction }) {
 
 interface EntriesProps {
   readonly direction: Direction;
-  readonly of: Comparison;
+  readonly of: ComparedNamespaces;
   readonly selected: ReadonlySet<string>;
   readonly onSelect: (selected: ReadonlySet<string>) => void;
   readonly onReview: (documents: readonly ComparedDocument[]) => void;
@@ -143,7 +143,7 @@ function LayerModeField({ direction: { source, target, layers = 'keep' } }: { di
   );
 }
 
-function summaryOf({ source, target }: Direction, { documents, identical }: Comparison): string {
+function summaryOf({ source, target }: Direction, { documents, identical }: ComparedNamespaces): string {
   const words = {
     DIFFERENT: 'different',
     ONLY_IN_SOURCE: `only in ${source}`,

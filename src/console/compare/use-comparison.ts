@@ -12,14 +12,14 @@ export interface Direction {
   readonly layers: LayerMode | undefined;
 }
 
-export interface Comparison {
+export interface ComparedNamespaces {
   readonly documents: readonly ComparedDocument[];
   readonly identical: number;
   readonly restricted: boolean;
 }
 
-export function useComparison(direction: Direction): Live<Comparison> {
-  const read = async (): Promise<Comparison> => {
+export function useComparison(direction: Direction): Live<ComparedNamespaces> {
+  const read = async (): Promise<ComparedNamespaces> => {
     const pages = await readPages((pageToken) =>
       api('GET /compare/{source}/{target}', { ...direction, pageToken, limit: 1000, stale: true }),
     );

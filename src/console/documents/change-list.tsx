@@ -51,14 +51,14 @@ function Entry({ change, opened }: { change: ListedChange; opened: boolean }) {
       {open && (
         <>
           {change.note}
-          <Comparison of={change} />
+          <ChangeDiff of={change} />
         </>
       )}
     </div>
   );
 }
 
-function Comparison({ of }: { of: ListedChange }) {
+function ChangeDiff({ of }: { of: ListedChange }) {
   const read = useLive(() => readSides(of), [of.base, of.after === undefined]);
   const [before, after] = read.data ?? [];
   const change = useChange(before ?? noContent, after ?? noContent);

@@ -13,7 +13,7 @@ import { Section } from '../ui/layout.js';
 import { Time } from '../ui/time.js';
 import { addressOf, operatorOverride } from './states.js';
 
-interface Condition {
+interface ServingRequirement {
   readonly title: string;
   /** The icon for an unmet condition (`no` for a failure). Undefined if the condition is met. */
   readonly broken?: IconName;
@@ -54,7 +54,7 @@ export function Conditions({ details }: { details: InstanceDetails }) {
   );
 }
 
-function registered({ instance, lease }: InstanceDetails): Condition {
+function registered({ instance, lease }: InstanceDetails): ServingRequirement {
   const title = 'Registered';
   if (instance.health === 'SUSPECT')
     return {
@@ -73,7 +73,7 @@ function registered({ instance, lease }: InstanceDetails): Condition {
   };
 }
 
-function up({ instance }: InstanceDetails): Condition {
+function up({ instance }: InstanceDetails): ServingRequirement {
   const { status, ownStatus, mark: override, statusReason, address } = instance;
   const known = { title: 'Status is up', sinceMs: instance.statusChangedAtMs || instance.registeredAtMs };
   if (status === 'UP') return { ...known, text: 'It is not draining, starting or out of service.' };
@@ -103,7 +103,7 @@ function up({ instance }: InstanceDetails): Condition {
   };
 }
 
-function passing({ instance, checks }: InstanceDetails): Condition {
+function passing({ instance, checks }: InstanceDetails): ServingRequirement {
   const { health, healthReason, address } = instance;
   const evidence = checks.map((check) => (
     <LastProbes key={targetOf(check, instance)} check={check} target={targetOf(check, instance)} />
@@ -122,7 +122,7 @@ function passing({ instance, checks }: InstanceDetails): Condition {
   };
 }
 
-function newest({ instance, summary }: InstanceDetails): Condition {
+function newest({ instance, summary }: InstanceDetails): ServingRequirement {
   const title = 'Not replaced by a newer instance';
   const { replacedBy } = instance;
   if (replacedBy === undefined) return { title, text: `No newer instance is registered at ${addressOf(instance)}.` };
@@ -141,7 +141,7 @@ function newest({ instance, summary }: InstanceDetails): Condition {
 }
 
 /** Returns undefined if another condition already leaves the instance out. */
-function hasShare({ instance: { share, excludedBy } }: InstanceDetails): Condition | undefined {
+function hasShare({ instance: { share, excludedBy } }: InstanceDetails): ServingRequirement | undefined {
   const title = 'Has a share of the traffic';
   if (share > 0) return { title, text: `It gets ${formatShare(share)} of the requests, before any zone affinity.` };
   if (!excludedBy) return undefined;

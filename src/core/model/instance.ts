@@ -2,7 +2,7 @@
 
 import { AssertionFailure } from '../../base/assert.js';
 import { decodeJson } from '../../base/bytes.js';
-import { type Condition, conditionOf, isInService } from '../../base/registry/condition.js';
+import { conditionOf, type InstanceCondition, isInService } from '../../base/registry/condition.js';
 import type { InstanceOrigin__Output as Origin } from '../../wire/proto/gen/quorate/v1/InstanceOrigin.js';
 import { InstanceStatus } from '../../wire/proto/gen/quorate/v1/InstanceStatus.js';
 import type { StatusMark__Output as StatusMark } from '../../wire/proto/gen/quorate/v1/StatusMark.js';
@@ -219,7 +219,7 @@ function statusOverrideFromJson({
 
 type InstanceVitals = Pick<Instance, 'status' | 'health'> & Partial<Pick<Instance, 'mark'>>;
 
-export function conditionOfInstance({ status, health, mark }: InstanceVitals): Condition {
+export function conditionOfInstance({ status, health, mark }: InstanceVitals): InstanceCondition {
   return conditionOf({ status: statusName(status) ?? '', health: healthName(health) ?? '', mark });
 }
 

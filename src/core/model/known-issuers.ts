@@ -3,7 +3,7 @@
  * name an account. Members check this before they propose a rule, so the tables can grow without a feature level.
  */
 import type { Issuer } from './issuer.js';
-import { type Condition, pointerOf } from './rule.js';
+import { type ClaimCondition, pointerOf } from './rule.js';
 
 interface SharedIssuer {
   readonly url: RegExp;
@@ -69,10 +69,10 @@ const privateIssuers = [
 ];
 
 /** If the conditions admit strangers who use the same shared issuer, returns a claim that would exclude them. */
-export function missingAccountClaim(issuerUrl: string, conditions: readonly Condition[]): string | undefined {
+export function missingAccountClaim(issuerUrl: string, conditions: readonly ClaimCondition[]): string | undefined {
   const shared = sharedIssuers.find(({ url }) => url.test(issuerUrl));
   if (!shared) return undefined;
-  const namesAccount = (condition: Condition): boolean =>
+  const namesAccount = (condition: ClaimCondition): boolean =>
     shared.ids.some((claim) => isExact(condition, claim)) ||
     Object.entries(shared.paths ?? {}).some(
       ([claim, start]) => pointerOf(claim) === pointerOf(condition.claim) && start.test(condition.value),
@@ -83,14 +83,14 @@ export function missingAccountClaim(issuerUrl: string, conditions: readonly Cond
 /** Whether the conditions admit more than one subject of an issuer that may be shared. */
 export function mayAdmitStrangers(
   { url, inCluster }: Pick<Issuer, 'url' | 'inCluster'>,
-  conditions: readonly Condition[],
+  conditions: readonly ClaimCondition[],
 ): boolean {
   const isKnown = [...sharedIssuers.map((each) => each.url), ...privateIssuers].some((known) => known.test(url));
-  const isKubernetes = ({ claim, value }: Condition): boolean =>
+  const isKubernetes = ({ claim, value }: ClaimCondition): boolean =>
     claim.startsWith('/kubernetes.io/') || value.startsWith('system:serviceaccount:');
   return !isKnown && !inCluster && !conditions.some((each) => isExact(each, 'sub') || isKubernetes(each));
 }
 
-function isExact({ claim, value }: Condition, name: string): boolean {
+function isExact({ claim, value }: ClaimCondition, name: string): boolean {
   return pointerOf(claim) === pointerOf(name) && !value.endsWith('*');
 }

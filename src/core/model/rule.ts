@@ -3,7 +3,7 @@ import { limits } from '../../base/limits.js';
 import { type Claims, checkClaimName, claimAt } from './claims.js';
 import { checkAtMost, checkAuthName, invalidField, shown } from './validate.js';
 
-export interface Condition {
+export interface ClaimCondition {
   /** A top-level name, or a JSON Pointer. */
   readonly claim: string;
   /** An exact value, or a prefix followed by `*`. */
@@ -13,7 +13,7 @@ export interface Condition {
 export interface Rule {
   readonly issuer: string;
   /** Sorted by claim. A JWT must meet all of them. */
-  readonly conditions: readonly Condition[];
+  readonly conditions: readonly ClaimCondition[];
 }
 
 /** Claims that all JWTs of an issuer share, or that the caller chooses. */
@@ -25,7 +25,7 @@ const genericSubjects = ['repo:', 'project_path:', 'system:serviceaccount:'];
  * Validates a rule's conditions.
  * @throws QuorateError INVALID_FIELD
  */
-export function conditionsOf(claims: Readonly<Record<string, string>>): Condition[] {
+export function conditionsOf(claims: Readonly<Record<string, string>>): ClaimCondition[] {
   const entries = Object.entries(claims).sort(([a], [b]) => (a < b ? -1 : 1));
   checkAtMost('claims', entries.length, 'conditions', limits.ruleConditions);
   const conditions = entries.map(([claim, value]) => {
@@ -39,13 +39,13 @@ export function conditionsOf(claims: Readonly<Record<string, string>>): Conditio
 }
 
 /** Whether every JWT that meets the `inner` conditions also meets the `outer` ones. */
-export function covers(outer: readonly Condition[], inner: readonly Condition[]): boolean {
+export function covers(outer: readonly ClaimCondition[], inner: readonly ClaimCondition[]): boolean {
   return outer.every(({ claim, value }) =>
     inner.some((each) => matches(value, each.value) && pointerOf(each.claim) === pointerOf(claim)),
   );
 }
 
-export function isNarrower(a: readonly Condition[], b: readonly Condition[]): boolean {
+export function isNarrower(a: readonly ClaimCondition[], b: readonly ClaimCondition[]): boolean {
   return covers(b, a) && !covers(a, b);
 }
 
@@ -66,11 +66,11 @@ export function pointerOf(claim: string): string {
 }
 
 /** Returns the first condition that the claims do not meet. A list meets a condition if one of its items does. */
-export function unmetCondition({ conditions }: Rule, claims: Claims): Condition | undefined {
+export function unmetCondition({ conditions }: Rule, claims: Claims): ClaimCondition | undefined {
   return conditions.find(({ claim, value }) => ![claimAt(claims, claim)].flat().some((each) => matches(value, each)));
 }
 
-export function conditionText({ claim, value }: Condition): string {
+export function conditionText({ claim, value }: ClaimCondition): string {
   return `${claim}=${value}`;
 }
 
@@ -80,7 +80,7 @@ function matches(pattern: string, value: unknown): boolean {
   return pattern.endsWith('*') ? String(value).startsWith(pattern.slice(0, -1)) : String(value) === pattern;
 }
 
-function isSelective({ claim, value }: Condition): boolean {
+function isSelective({ claim, value }: ClaimCondition): boolean {
   if (genericClaims.test(claim)) return false;
   return !value.endsWith('*') || !genericSubjects.some((start) => start.startsWith(value.slice(0, -1)));
 }

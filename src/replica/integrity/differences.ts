@@ -36,7 +36,7 @@ export interface ReportedHash {
 }
 
 /** The hashes that the members reported for the log entry at `index`. */
-export interface Comparison {
+export interface ReportedHashes {
   readonly index: Index;
   readonly hashes: ReadonlyMap<MemberId, ReportedHash>;
   readonly membership: Pick<Membership, 'voters' | 'outgoing'>;
@@ -58,14 +58,14 @@ export interface ComparisonResult {
  * the members that are not known to have diverged, provided that they agree and no tie is unresolved. Earlier findings
  * about members that did not respond are kept.
  */
-export function findDifferences(comparison: Comparison, known: readonly Difference[]): ComparisonResult {
+export function findDifferences(comparison: ReportedHashes, known: readonly Difference[]): ComparisonResult {
   const groups = groupsOf(comparison.hashes);
   const correct = correctGroup(groups, comparison.membership, known);
   const differences = correct ? decided(comparison, correct, known) : undecided(comparison, groups, known);
   return { differences: equal(differences, known) ? known : differences, correct: correct ?? [] };
 }
 
-function groupsOf(hashes: Comparison['hashes']): MemberId[][] {
+function groupsOf(hashes: ReportedHashes['hashes']): MemberId[][] {
   const groups = new Map<string, MemberId[]>();
   for (const [member, { hash }] of [...hashes].sort(([a], [b]) => a - b)) {
     const group = groups.get(hash);
@@ -77,7 +77,7 @@ function groupsOf(hashes: Comparison['hashes']): MemberId[][] {
 
 function correctGroup(
   groups: readonly MemberId[][],
-  { voters, outgoing }: Comparison['membership'],
+  { voters, outgoing }: ReportedHashes['membership'],
   known: readonly Difference[],
 ): MemberId[] | undefined {
   const quorum = groups.find((group) => isQuorum(voters, outgoing, (id) => group.includes(id)));
@@ -93,7 +93,7 @@ function correctGroup(
   return trusted.length === 1 ? trusted[0] : undefined;
 }
 
-function decided(comparison: Comparison, correct: readonly MemberId[], known: readonly Difference[]): Difference[] {
+function decided(comparison: ReportedHashes, correct: readonly MemberId[], known: readonly Difference[]): Difference[] {
   const { hashes } = comparison;
   const correctSides = new Set(known.flatMap(({ member, side }) => (side > 0 && correct.includes(member) ? side : [])));
   const differences: Difference[] = [];
@@ -110,7 +110,7 @@ function decided(comparison: Comparison, correct: readonly MemberId[], known: re
 }
 
 function undecided(
-  comparison: Comparison,
+  comparison: ReportedHashes,
   groups: readonly MemberId[][],
   known: readonly Difference[],
 ): readonly Difference[] {
@@ -129,7 +129,7 @@ function undecided(
 }
 
 function differenceOf(
-  { index, wall, slice }: Comparison,
+  { index, wall, slice }: ReportedHashes,
   member: MemberId,
   { agreedIndex }: ReportedHash,
   side: number,

@@ -29,7 +29,7 @@ export interface DataSize {
   readonly storedBytes: number;
 }
 
-export interface Condition {
+export interface MemberFitness {
   readonly phase: Phase;
   /** The resource that the member lacks, such as a correct clock, or, if it has stepped aside, last lacked. */
   readonly shortage: Shortage;
@@ -41,7 +41,7 @@ export interface Condition {
   readonly isStalled: boolean;
 }
 
-export interface Report extends Condition {
+export interface Report extends MemberFitness {
   readonly disk: DiskStatus;
   readonly data: DataSize;
 }
@@ -64,7 +64,7 @@ interface Cluster {
   level(): number;
   membership(): Membership;
   members(): readonly { readonly id: MemberId }[];
-  ownCondition(): Condition;
+  ownCondition(): MemberFitness;
   ownReport(): Report;
 }
 
@@ -99,12 +99,12 @@ export class MemberReports {
   }
 
   /** Returns undefined for a peer that is down or silent. */
-  conditionOf(member: MemberId): Condition | undefined {
+  conditionOf(member: MemberId): MemberFitness | undefined {
     return member === this.self ? this.cluster.ownCondition() : this.reports.get(member);
   }
 
   /** Returns true if this member is a learner, or if the other active voters that pass the test form a quorum. */
-  canDoWithoutSelf(test: (peer: Condition) => boolean = () => true): boolean {
+  canDoWithoutSelf(test: (peer: MemberFitness) => boolean = () => true): boolean {
     return this.othersSuffice((id) => {
       const report = this.reports.get(id);
       return report?.isActive === true && test(report);

@@ -18,7 +18,7 @@ import { electionMsOf, type ReplicaOptions } from '../options.js';
 import type { Alarm, Alarms } from './alarms.js';
 import type { DiskStall } from './disk-stall.js';
 import type { DiskStatus } from './disk-thresholds.js';
-import type { Condition, DataSize, MemberReports, Phase, Report, Shortage } from './member-reports.js';
+import type { DataSize, MemberFitness, MemberReports, Phase, Report, Shortage } from './member-reports.js';
 import type { Quota } from './quota.js';
 
 /** A member that cannot reach a leader still counts as active for this many election timeouts. */
@@ -45,7 +45,7 @@ interface Parts {
   takesWork(): boolean;
 }
 
-export class StepAside implements Condition {
+export class StepAside implements MemberFitness {
   phase: Phase = 'serving';
   shortage: Shortage;
   isActive = true;

@@ -1,4 +1,4 @@
-import { type Condition, conditionOf } from '../../base/registry/condition.js';
+import { conditionOf, type InstanceCondition } from '../../base/registry/condition.js';
 import {
   defaultHealth,
   defaultStatus,
@@ -18,7 +18,7 @@ export interface InstanceRow
   > {
   readonly status: StatusName;
   readonly health: HealthName;
-  readonly condition: Condition;
+  readonly condition: InstanceCondition;
 }
 
 const noPorts = Object.freeze({});

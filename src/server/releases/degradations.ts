@@ -18,7 +18,7 @@ import type { RequestMemory } from './requests.js';
 import type { Series } from './series.js';
 import { awaitedCallers, silentCanaries } from './silence.js';
 
-export interface Comparison {
+export interface CanaryComparison {
   /** Its control group omits the former canaries that were set aside. */
   readonly cohort: Cohort;
   readonly setAside: readonly SetAside[];
@@ -40,7 +40,7 @@ export interface Findings {
 /** A degradation of this share of the requests is unmistakable. */
 const certainExtent = 0.7;
 
-export function degradedCanaries(comparison: Comparison): Findings {
+export function degradedCanaries(comparison: CanaryComparison): Findings {
   const { cohort, canaries, stable, unwanted, observations } = comparison;
   const ofGroup = strongest(unwanted.map((each) => worseningOf(each, canaries.spans, referenceOf(each, stable))));
   const failures = silentCanaries(comparison);
@@ -74,7 +74,10 @@ export function degradedCanaries(comparison: Comparison): Findings {
 }
 
 /** One canary can vanish in the sum of many. To save memory, it has a series only while it looks worse. */
-function inCanary(canary: ExaminedConsumer, { memory, unwanted, observations }: Comparison): Worsening | undefined {
+function inCanary(
+  canary: ExaminedConsumer,
+  { memory, unwanted, observations }: CanaryComparison,
+): Worsening | undefined {
   const past = observations.pastOf(canary);
   const isOwnPast = (past.outcomes?.calls ?? 0) >= minCalls;
   const reference = { counts: isOwnPast ? past : memory.baseline, isOwnPast };

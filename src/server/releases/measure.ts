@@ -9,7 +9,7 @@ import { type Cohort, cohortOf, cohortsOf, needsCanary, thatWorked } from './coh
 import { mostlyFails, noCalls, normalOf } from './comparison.js';
 import type { ExaminedConsumer } from './consumer-health.js';
 import type { ConsumerList } from './consumer-list.js';
-import { type Comparison, degradedCanaries } from './degradations.js';
+import { type CanaryComparison, degradedCanaries } from './degradations.js';
 import { type Exits, holdsRelease, trackExits } from './exited-canaries.js';
 import type { MachineHost } from './in-turns.js';
 import { carriedOver, type Investigation } from './investigation.js';
@@ -145,7 +145,7 @@ function comparisonOf(
   memory: RequestMemory,
   { deliveredAt, incident }: Memory,
   { release, observations }: Round,
-): Comparison {
+): CanaryComparison {
   const setAside = incident?.setAside?.filter(({ service }) => service === cohort.name) ?? [];
   const peers = cohort.control.filter(({ name }) => !setAside.some((each) => each.name === name));
   const working = thatWorked(cohort.canaries);

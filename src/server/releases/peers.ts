@@ -4,7 +4,7 @@
  */
 import { sumOfCounts } from '../../base/documents/outcomes.js';
 import { isAbove, margins, mostlyServes, type Outcome, staysWorse, strongest, worseningOf } from './comparison.js';
-import type { Comparison, Findings } from './degradations.js';
+import type { CanaryComparison, Findings } from './degradations.js';
 import type { Failure } from './failure.js';
 
 export interface PeerFindings extends Findings {
@@ -24,7 +24,7 @@ interface Attempt {
 }
 
 export function harmedPeers(
-  { cohort, control: series, stable, unwanted, observations }: Comparison,
+  { cohort, control: series, stable, unwanted, observations }: CanaryComparison,
   { deliveredAt, isRetry, isFix }: Attempt,
 ): PeerFindings {
   const { name } = cohort;

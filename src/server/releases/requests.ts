@@ -17,7 +17,7 @@ import {
   worseningOf,
 } from './comparison.js';
 import type { ConsumerHealth, ExaminedConsumer } from './consumer-health.js';
-import type { Comparison } from './degradations.js';
+import type { CanaryComparison } from './degradations.js';
 import type { Failure } from './failure.js';
 import { intervalsOf, recentSpans } from './series.js';
 
@@ -83,14 +83,14 @@ export function tally(memory: RequestMemory, canaries: CallCounts, control: Call
   };
 }
 
-function errorsOf({ canaries, control, stable }: Comparison): Worsening | undefined {
+function errorsOf({ canaries, control, stable }: CanaryComparison): Worsening | undefined {
   return strongest([
     worseningOf('errors', canaries.spans, referenceOf('errors', stable)),
     worseningInBursts(canaries, control.bursts, stable),
   ]);
 }
 
-export function judgeRequests(comparison: Comparison): RequestFindings {
+export function judgeRequests(comparison: CanaryComparison): RequestFindings {
   const { cohort, memory, unwanted } = comparison;
   const { baseline } = memory;
   const [canaries, control] = [thatWorked(cohort.canaries), thatWorked(cohort.control)];

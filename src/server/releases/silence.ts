@@ -6,7 +6,7 @@ import { type CallCounts, sumOfCounts } from '../../base/documents/outcomes.js';
 import { limits } from '../../base/limits.js';
 import { type Cohort, thatWorked } from './cohort.js';
 import type { ExaminedConsumer } from './consumer-health.js';
-import type { Comparison } from './degradations.js';
+import type { CanaryComparison } from './degradations.js';
 import type { Failure } from './failure.js';
 import type { Observations } from './observations.js';
 import type { RequestMemory } from './requests.js';
@@ -29,7 +29,7 @@ export function hasIdlePeer({ consumers }: Cohort, observations: Observations): 
   return consumers.some((each) => !each.has && isSilent(each, average) && isSettled(each, observations));
 }
 
-export function silentCanaries({ cohort, setAside, memory, unwanted, observations }: Comparison): Failure[] {
+export function silentCanaries({ cohort, setAside, memory, unwanted, observations }: CanaryComparison): Failure[] {
   const average = averageOf(memory);
   const isControlIdle = 3 * sumOfCounts(cohort.control).calls < average.calls * cohort.control.length;
   // In a service of two, a substitute's only peer is the canary that was set aside.
@@ -68,7 +68,7 @@ export function silentCanaries({ cohort, setAside, memory, unwanted, observation
  * Where instances are idle on the stable version too, a silent substitute proves nothing either way. The step then waits for
  * it to have callers, and a person decides if that never happens.
  */
-export function awaitedCallers({ cohort, canaries, setAside, memory, observations }: Comparison): string {
+export function awaitedCallers({ cohort, canaries, setAside, memory, observations }: CanaryComparison): string {
   if (!setAside.some(({ silence }) => silence) || !memory.hasIdled || hasLostMostCallers(cohort, memory)) return '';
   // A trickle, such as a monitor's requests, does not show that callers stay.
   const busyBefore = (own: CallCounts | undefined) => (own && own.calls >= minBusyCalls ? own : averageOf(memory));

@@ -22,7 +22,7 @@ export interface Differing {
   readonly documentChanged: boolean;
 }
 
-export interface Comparison {
+export interface FolderComparison {
   readonly folder: Folder;
   /** The state at the last sync, already updated for documents that are now equal in the directory and the cluster. */
   readonly base: Base;
@@ -50,7 +50,7 @@ export async function compare(
   directory: string,
   given: DocumentName | undefined,
   options: CompareOptions = {},
-): Promise<Comparison> {
+): Promise<FolderComparison> {
   if (statSync(directory, { throwIfNoEntry: false })?.isDirectory() === false)
     throw new CommandError(`${directory} is not a directory`, CommandExit.USAGE);
   const { timeline, ...cluster } = await clusterIdentity(client);
@@ -117,7 +117,7 @@ function baseOf(
   cluster: Base['cluster'],
   given: DocumentName | undefined,
   { force, overrides }: CompareOptions,
-): Pick<Comparison, 'base' | 'isForeign'> {
+): Pick<FolderComparison, 'base' | 'isForeign'> {
   const known = readBase(directory);
   const prefix = given ? `${given.namespace}/${given.key}` : (known?.prefix ?? '');
   if (overrides && known && !known.overrides)

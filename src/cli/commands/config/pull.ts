@@ -11,7 +11,7 @@ import {
   warn,
   withFolderArguments,
 } from '../../../terminal/folder/changes.js';
-import { type Comparison, compare, type Differing } from '../../../terminal/folder/comparison.js';
+import { compare, type Differing, type FolderComparison } from '../../../terminal/folder/comparison.js';
 import { counted } from '../../../terminal/output/table.js';
 import type { DocumentName } from '../../../terminal/parse.js';
 import { withClient } from '../../../terminal/session.js';
@@ -84,7 +84,7 @@ function decide(
 
 async function applyChanges(
   pending: readonly Differing[],
-  { folder, base }: Comparison,
+  { folder, base }: FolderComparison,
   directory: string,
 ): Promise<void> {
   try {

@@ -25,9 +25,9 @@ import {
 } from '../../../terminal/folder/changes.js';
 import {
   type CompareOptions,
-  type Comparison,
   compare,
   type Differing,
+  type FolderComparison,
   sha256,
 } from '../../../terminal/folder/comparison.js';
 import type { Folder } from '../../../terminal/folder/folder.js';
@@ -175,7 +175,11 @@ async function push(
 }
 
 /** A document that never had a file concerns only --delete, and only in a namespace that the directory covers. */
-function inScope(differing: readonly Differing[], { folder, base }: Comparison, options: PushOptions): Differing[] {
+function inScope(
+  differing: readonly Differing[],
+  { folder, base }: FolderComparison,
+  options: PushOptions,
+): Differing[] {
   const namespaces = new Set([...folder.files.keys()].map((name) => documentName(name).namespace));
   const isCovered = (name: string) => base.prefix !== '' || namespaces.has(documentName(name).namespace);
   return differing.filter(({ name, file, fileChanged }) => file || fileChanged || (options.delete && isCovered(name)));
@@ -184,7 +188,7 @@ function inScope(differing: readonly Differing[], { folder, base }: Comparison, 
 function rejectUnsafe(
   directory: string,
   pending: readonly Pushed[],
-  { folder, secretFiles }: Comparison,
+  { folder, secretFiles }: FolderComparison,
   options: PushOptions,
 ): void {
   const [secret] = secretFiles;

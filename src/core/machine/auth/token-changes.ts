@@ -4,7 +4,7 @@ import { since } from '../../../base/levels.js';
 import { limits } from '../../../base/limits.js';
 import { grantText } from '../../model/grant-text.js';
 import { message } from '../../model/messages/message.js';
-import type { Condition, Rule } from '../../model/rule.js';
+import type { ClaimCondition, Rule } from '../../model/rule.js';
 import { grantsOfToken } from '../../model/token-grants.js';
 import type { Token } from '../../model/users.js';
 import { shown } from '../../model/validate.js';
@@ -85,9 +85,9 @@ function checkRule(auth: AuthTable, { issuer: name, conditions }: Rule, level: n
 }
 
 /** Log entries of level 17 were checked like this, so it must not change. model/known-issuers.ts has the full check. */
-function admitsStrangers(issuerUrl: string, conditions: readonly Condition[]): boolean {
+function admitsStrangers(issuerUrl: string, conditions: readonly ClaimCondition[]): boolean {
   const [ids, paths] = accountClaims.get(issuerUrl) ?? [];
-  const namesAccount = ({ claim: name, value }: Condition): boolean | undefined => {
+  const namesAccount = ({ claim: name, value }: ClaimCondition): boolean | undefined => {
     const claim = name.replace(/^\//, '');
     if (value.endsWith('*')) return paths?.test(claim) && value.includes('/');
     return ids?.test(claim) || paths?.test(claim);

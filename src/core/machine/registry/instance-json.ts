@@ -5,7 +5,7 @@
 import type { LeaseId } from '../../../base/ids.js';
 import { isObject, type JsonObject, objectBytes, parseObject } from '../../../base/json/json-object.js';
 import { since } from '../../../base/levels.js';
-import { type Condition, conditionOf } from '../../../base/registry/condition.js';
+import { conditionOf, type InstanceCondition } from '../../../base/registry/condition.js';
 import { regionOriginKind } from '../../../base/registry/origin.js';
 import { defaultHealth, defaultStatus } from '../../model/instance-status.js';
 import { registeredStatus, type StatusOverride } from './instance-status-json.js';
@@ -40,7 +40,7 @@ function healthOf(instance: JsonObject): unknown {
   return instance.health ?? defaultHealth;
 }
 
-export function conditionOfJson({ status, health, mark }: JsonObject): Condition {
+export function conditionOfJson({ status, health, mark }: JsonObject): InstanceCondition {
   const nameOf = (value: unknown) => (typeof value === 'string' ? value : '');
   return conditionOf({ status: nameOf(status ?? defaultStatus), health: nameOf(health ?? defaultHealth), mark });
 }

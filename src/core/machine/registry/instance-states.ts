@@ -7,7 +7,7 @@ import type { Key } from '../../../base/ids.js';
 import { type JsonObject, parseObject } from '../../../base/json/json-object.js';
 import { since } from '../../../base/levels.js';
 import { prefixRange } from '../../../base/ranges.js';
-import type { Condition } from '../../../base/registry/condition.js';
+import type { InstanceCondition } from '../../../base/registry/condition.js';
 import type { InstanceCounts } from '../../model/change-entry.js';
 import { defaultStatus } from '../../model/instance-status.js';
 import { parseInstanceKey, servicePrefix, syncNamespace } from '../../model/registry-keys.js';
@@ -16,7 +16,7 @@ import type { Change } from '../types.js';
 import { conditionOfJson, regionOfJson } from './instance-json.js';
 
 export interface InstanceState {
-  readonly condition: Condition;
+  readonly condition: InstanceCondition;
   readonly status: string;
   readonly isOverridden: boolean;
   readonly isEvacuated: boolean;

@@ -16,7 +16,7 @@ import {
   serviceKey,
 } from './catalog.js';
 import type { ConsulServer } from './consul-server.js';
-import type { Comparison } from './findings.js';
+import type { SourceComparison } from './findings.js';
 import type { ConsulImportState } from './state.js';
 
 /** The cluster's endpoint for imported entries. See protocols/consul/import/import-endpoint.ts. */
@@ -77,7 +77,7 @@ export class CatalogCopy {
     await each(gone(nodes, source.nodes), (key) => this.delete(nodes, key));
   }
 
-  async compare(source: SourceCatalog, comparison: Comparison): Promise<void> {
+  async compare(source: SourceCatalog, comparison: SourceComparison): Promise<void> {
     const { nodes, services, filtered } = await this.readTarget();
     if (filtered)
       comparison.incomplete.add(
@@ -113,7 +113,7 @@ export class CatalogCopy {
   }
 
   /** Returns the number of entries that were compared. */
-  private compareTable(table: Table<Entry>, wanted: ReadonlyMap<string, Entry>, comparison: Comparison): number {
+  private compareTable(table: Table<Entry>, wanted: ReadonlyMap<string, Entry>, comparison: SourceComparison): number {
     const { noun, entries, markers } = table;
     let compared = 0;
     for (const [key, entry] of wanted) {
@@ -223,7 +223,7 @@ function nameOf({ noun }: Table<Entry>, key: string): string {
   return noun === 'services' ? decodeURIComponent(key) : key;
 }
 
-function reportLeftover(table: Table<Entry>, key: string, { extra }: Comparison): void {
+function reportLeftover(table: Table<Entry>, key: string, { extra }: SourceComparison): void {
   const { noun, written } = table;
   const name = nameOf(table, key);
   if (written.has(key)) extra.add(`${noun} removed at the source, but changed or in use in the cluster`, name);

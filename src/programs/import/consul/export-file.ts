@@ -8,7 +8,7 @@ import { toUtf8 } from '../../../terminal/files/to-utf8.js';
 import { counted } from '../../../terminal/output/table.js';
 import type { Terminal } from '../../../terminal/terminal.js';
 import { ConsulServer } from './consul-server.js';
-import { Comparison } from './findings.js';
+import { SourceComparison } from './findings.js';
 import { flags, orElse, parseWithSchema, text } from './json.js';
 import { type Item, type Items, KeyCopy } from './keys.js';
 import { report } from './report.js';
@@ -55,7 +55,7 @@ export async function importConsulExport(
   const prefix = options.prefix || commonFolder([...items.keys()].filter((key) => !key.startsWith('/')));
   const cluster = new ConsulServer('the cluster', settings, settings.timeoutMs);
   const keys = new KeyCopy(cluster, prefix, new Map());
-  const comparison = new Comparison(options.keepExtra);
+  const comparison = new SourceComparison(options.keepExtra);
   try {
     await keys.sync(source);
     await keys.compare(source, comparison);

@@ -33,7 +33,7 @@ export class Findings {
 }
 
 /** The result of comparing the cluster with the source. */
-export class Comparison {
+export class SourceComparison {
   keys = 0;
   nodes = 0;
   services = 0;

@@ -11,7 +11,7 @@ import { ProgressBar } from '../progress.js';
 import { readCatalog, waitForChange } from './catalog.js';
 import { CatalogCopy, type SourceCatalog } from './catalog-copy.js';
 import { type Blocking, ConsulServer } from './consul-server.js';
-import { Comparison, type Copied } from './findings.js';
+import { type Copied, SourceComparison } from './findings.js';
 import { KeyCopy, readKeys, type SourceKeys } from './keys.js';
 import { listCatalogFeatures, listOtherFeatures, readDatacenters } from './not-imported.js';
 import type { ConsulServers } from './options.js';
@@ -76,7 +76,7 @@ class ConsulImport {
 
   async run(): Promise<void> {
     const { interrupted } = this;
-    let comparison: Comparison;
+    let comparison: SourceComparison;
     try {
       await this.copy(interrupted);
       if (interrupted.aborted) throw new CommandError('interrupted; run the same command again to continue');
@@ -171,10 +171,10 @@ class ConsulImport {
   }
 
   /** Compares the cluster with Consul. Reads both again, so that the result describes the source as it is now. */
-  private async compare(): Promise<Comparison> {
-    let comparison: Comparison;
+  private async compare(): Promise<SourceComparison> {
+    let comparison: SourceComparison;
     for (let attempt = 1; ; attempt++) {
-      comparison = new Comparison(this.options.keepExtra === true);
+      comparison = new SourceComparison(this.options.keepExtra === true);
       if (!this.hasCatalog) break;
       const source = await this.readCatalog();
       await this.catalog.compare(source, comparison);

@@ -3,7 +3,7 @@ import * as z from 'zod';
 import { limits } from '../../../base/limits.js';
 import { size } from '../../../terminal/output/table.js';
 import { type Blocking, type ConsulServer, pathOf } from './consul-server.js';
-import { type Comparison, type Copied, Findings } from './findings.js';
+import { type Copied, Findings, type SourceComparison } from './findings.js';
 import { flags, listOf, orElse, text } from './json.js';
 import { digestOf, unknownOrigin, type WrittenKey } from './state.js';
 import { isAnonymousAt } from './visibility.js';
@@ -102,7 +102,7 @@ export class KeyCopy {
     for (const batch of batchesOf(toSet)) if (!signal?.aborted) await this.set(batch);
   }
 
-  async compare({ items, isComplete }: SourceKeys, comparison: Comparison): Promise<void> {
+  async compare({ items, isComplete }: SourceKeys, comparison: SourceComparison): Promise<void> {
     const { items: here, filtered } = await this.readCluster(this.goneFrom(items));
     const { differences, extra, leftAlone, notImported } = comparison;
     if (filtered)

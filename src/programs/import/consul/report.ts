@@ -5,7 +5,7 @@ import { type Format, printResult } from '../../../terminal/call.js';
 import { CommandError } from '../../../terminal/exit-codes.js';
 import { counted } from '../../../terminal/output/table.js';
 import type { Terminal } from '../../../terminal/terminal.js';
-import type { Comparison, Findings } from './findings.js';
+import type { Findings, SourceComparison } from './findings.js';
 
 interface Summary {
   /** Additional fields of the JSON output. */
@@ -18,7 +18,7 @@ interface Summary {
 }
 
 /** @throws CommandError unless the cluster matches the source */
-export function report(comparison: Comparison, summary: Summary, format: Format, terminal: Terminal): void {
+export function report(comparison: SourceComparison, summary: Summary, format: Format, terminal: Terminal): void {
   const { keys, nodes, services, differences, leftAlone, notImported, incomplete } = comparison;
   const same = differences.count === 0 && incomplete.size === 0;
   const verdict =

@@ -26,7 +26,7 @@ interface Scope extends Direction {
   readonly pageSize: number;
 }
 
-export class Comparison implements TimedPage {
+export class ComparisonPage implements TimedPage {
   readonly documents: ComparedDocument[] = [];
   identical = 0;
   /** The last key that was read. */

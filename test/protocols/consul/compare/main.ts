@@ -14,7 +14,7 @@ import type { Server } from '../server.js';
 import { expected } from './expected.js';
 import { canIsolate, isIsolated, rerunIsolated } from './isolation.js';
 import { randomRounds } from './random/rounds.js';
-import { Comparer, type Comparison } from './run.js';
+import { Comparer, type ResponseComparison } from './run.js';
 import { parseScript } from './script.js';
 import { type Defer, oneHost, twoHosts } from './setups.js';
 import { longTexts } from './variables.js';
@@ -92,7 +92,7 @@ async function compareAll(kinds: readonly SetupKind[]): Promise<number> {
   if (wanted.includes('random')) console.log(`seed ${values.seed}`);
 
   const runs = plans.map(({ kind, areas }) => ({ kind, areas: areas.filter((area) => wanted.includes(area)) }));
-  const results: Comparison[] = [];
+  const results: ResponseComparison[] = [];
   const lanes = lanesOf(runs).map(async (lane) => {
     for (const { kind, areas } of lane.filter(({ areas }) => areas.length > 0)) {
       const result = await compare(kind, areas);
@@ -131,7 +131,7 @@ async function areasOf({ name }: SetupKind): Promise<string[]> {
   return [...files.map((file) => file.replace('.txt', '')).sort(), 'random'];
 }
 
-async function compare(kind: SetupKind, areas: readonly string[]): Promise<Comparison> {
+async function compare(kind: SetupKind, areas: readonly string[]): Promise<ResponseComparison> {
   const stops: (() => unknown)[] = [];
   const defer: Defer = (stop) => stops.unshift(stop);
   try {
@@ -173,7 +173,7 @@ async function runRandom(comparer: Comparer, kind: SetupKind): Promise<void> {
 }
 
 /** @param listsUnused after a full run, an entry that never applied may be obsolete */
-function listExpected(results: readonly Comparison[], listsUnused: boolean): void {
+function listExpected(results: readonly ResponseComparison[], listsUnused: boolean): void {
   const applied = results.flatMap(({ explained }) => explained);
   console.log('\nExpected differences, with the number of calls that showed each:');
   for (const entry of expected) {

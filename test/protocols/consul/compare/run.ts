@@ -21,7 +21,7 @@ export interface CompareOptions {
   readonly trace?: boolean;
 }
 
-export interface Comparison {
+export interface ResponseComparison {
   readonly calls: number;
   /** One report for each call whose responses differ. */
   readonly differences: readonly string[];
@@ -45,7 +45,7 @@ export class Comparer {
     return new Comparer([first, second], options);
   }
 
-  get result(): Comparison {
+  get result(): ResponseComparison {
     return { calls: this.calls, differences: this.found, explained: this.explained };
   }
 

@@ -25,7 +25,7 @@ export interface CompareOptions {
   readonly print?: (line: string) => void;
 }
 
-export interface Comparison {
+export interface ScriptComparison {
   /** What each command printed with etcd. */
   readonly transcript: Transcript<string[]>;
   /** One text per command whose outputs differ. */
@@ -51,7 +51,7 @@ export async function compareCommands(
   etcd: Store | 'recorded',
   ours: Store,
   options: CompareOptions,
-): Promise<Comparison> {
+): Promise<ScriptComparison> {
   const runners: Etcdctl[] = [];
   const liveSide = async (store: Store): Promise<Side> => {
     const runner = new Etcdctl(options.etcdctl, store, await mkdtemp(path.join(tmpdir(), 'etcdctl-')));
@@ -74,7 +74,7 @@ function recordedSide(etcdctl: string): Side {
   return async ({ words }, at) => responseAt(transcript, at, words.join(' '));
 }
 
-async function runScript(sides: readonly Side[], options: CompareOptions): Promise<Comparison> {
+async function runScript(sides: readonly Side[], options: CompareOptions): Promise<ScriptComparison> {
   const { whole, script: file = 'script.txt', print } = options;
   const script = parseScript(await readFile(new URL(file, import.meta.url), 'utf8'));
   const transcript: Transcript<string[]> = [];

@@ -10,7 +10,7 @@ import { buildEtcdctl, canBuildEtcd } from '../../../support/etcd-programs.js';
 import { startPinnedEtcd } from '../etcd-cluster.js';
 import { startQuorate } from '../quorate-cluster.js';
 import { allFinished, withStore } from '../store.js';
-import { type Comparison, compareCommands, missingRecording } from './compare.js';
+import { compareCommands, missingRecording, type ScriptComparison } from './compare.js';
 
 const { values } = parseArgs({
   options: {
@@ -32,7 +32,7 @@ if (missing === undefined) {
   process.exitCode = 2;
 }
 
-async function besideEtcd(members: number): Promise<Comparison> {
+async function besideEtcd(members: number): Promise<ScriptComparison> {
   const options = { etcdctl: buildEtcdctl(), whole: !values.short, print: console.log };
   const startOther = values.against === 'etcd' ? startPinnedEtcd : startQuorate;
   const compare = (script: string) =>
@@ -46,7 +46,7 @@ async function besideEtcd(members: number): Promise<Comparison> {
   };
 }
 
-function besideRecording(): Promise<Comparison> {
+function besideRecording(): Promise<ScriptComparison> {
   console.log('NOT COMPARED WITH ETCD: Go is not installed, so only the recorded commands are compared');
   const options = { etcdctl: 'etcdctl', whole: false, print: console.log };
   return withStore(startQuorate(1), (ours) => compareCommands('recorded', ours, options));

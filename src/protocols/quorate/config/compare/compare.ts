@@ -5,7 +5,7 @@ import { need } from '../../../../core/model/grant.js';
 import { checkAtMost, checkLimit } from '../../../../core/model/validate.js';
 import { headerOf } from '../../../../server/call/header.js';
 import type { UnaryCall } from '../../../../server/call/unary-call.js';
-import { Comparison } from '../../../../server/config/compare/comparison.js';
+import { ComparisonPage } from '../../../../server/config/compare/comparison.js';
 import type { Handlers } from '../../../../server/grpc/handlers.js';
 import { fillPage } from '../../../../server/paging/timed-page.js';
 import { type CompareRequest, type CompareResponseIn, compareService } from '../../../../wire/proto/gen/quorate.js';
@@ -37,7 +37,7 @@ export function onCompare(request: CompareRequest, call: UnaryCall<CompareRespon
     patterns.every((pattern) => call.permissions.allows(coveredBy('read', { namespace, pattern })));
   call.read(readOfPage(after, request.read), (machine) => {
     const revision = after?.revision ?? machine.revision;
-    const comparison = new Comparison(call, { ...direction, patterns, after: after?.key, revision, pageSize });
+    const comparison = new ComparisonPage(call, { ...direction, patterns, after: after?.key, revision, pageSize });
     fillPage(call, comparison, (isLast) =>
       call.reply({
         header: headerOf(call.replica, revision),
