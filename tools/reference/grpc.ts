@@ -15,6 +15,8 @@ export function grpcReference(): string {
       'and `grpc.health.v1`. Failed calls carry a [reason](errors.md).',
     'For Go, run `protoc -I proto --go_out=. --go-grpc_out=. proto/quorate/v1/*.proto`, which writes the package\n' +
       '`quoratev1` to `quorate/v1`. With `--java_out`, the classes are in `io.quorate.v1`.',
+    '## General rules',
+    ...generalRules(),
     '## Services',
     ...definitions.filter((each) => each instanceof protobuf.Service).flatMap(service),
     '## Messages',
@@ -22,6 +24,21 @@ export function grpcReference(): string {
     '## Enums',
     ...definitions.filter((each) => each instanceof protobuf.Enum).flatMap(enumeration),
   ]);
+}
+
+/** The comment at the top of common.proto, which has headings, paragraphs and lists. */
+function generalRules(): string[] {
+  const [header = ''] = read(`${directory}/common.proto`).split('\n\n');
+  return header
+    .replace(/^\/\/ ?/gm, '')
+    .split('\n\n')
+    .map((block) =>
+      block
+        .replace(/^# /, '### ')
+        .split(/\n(?=- )/)
+        .map(prose)
+        .join('\n'),
+    );
 }
 
 function descendants(object: protobuf.ReflectionObject): protobuf.ReflectionObject[] {

@@ -484,9 +484,9 @@ export class ConfigClient {
   }
 
   /**
-   * Watches a document, a prefix or a namespace. Yields a snapshot, then every change exactly once and in order, even
-   * across failovers. The watch starts when it is iterated. It ends on `break`, when its signal is aborted, or when it
-   * or the client is closed.
+   * Watches a document, a prefix or a namespace. Yields a snapshot, then the changes in order and without duplicates,
+   * even across failovers. An event marked `conflated` or `resync` skips intermediate values. The watch starts when it
+   * is iterated. It ends on `break`, when its signal is aborted, or when it or the client is closed.
    */
   watch(options: ConfigWatchOptions): Watch<ConfigEvent> {
     return new Watch(new ConfigSource(this.connection, options), options);

@@ -325,9 +325,9 @@ export class RegistryClient {
   }
 
   /**
-   * Watches some or all services in a namespace. Yields a snapshot, then every change exactly once and in order, even
-   * across failovers. The watch starts when it is iterated. It ends on `break`, when its signal is aborted, or when it
-   * or the client is closed.
+   * Watches some or all services in a namespace. Yields a snapshot, then the changes in order and without duplicates,
+   * even across failovers. An event marked `conflated` or `resync` skips intermediate values. The watch starts when it
+   * is iterated. It ends on `break`, when its signal is aborted, or when it or the client is closed.
    */
   watch(options: RegistryWatchOptions): Watch<RegistryEvent> {
     return new Watch(registryFollower(this.connection, options, options.subscriber), options);
