@@ -96,8 +96,20 @@ groups:
           summary: "{{ $labels.instance }} keeps rejecting requests with OVERLOADED."
           runbook_url: docs/operations/runbook.md#overload
 
+      - alert: QuorateCpuStarved
+        expr: rate(quorate_cpu_wait_seconds_total[5m]) > 0.25
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} waits for a CPU {{ $value | humanizePercentage }} of the time."
+          runbook_url: docs/operations/runbook.md#cpu-starvation
+
+      # A starved member notices late that a write has completed, so only the disk's own time counts for it.
       - alert: QuorateSlowDisk
-        expr: histogram_quantile(0.99, rate(quorate_stage_seconds_bucket{stage="sync"}[5m])) > 0.5
+        expr: |
+          histogram_quantile(0.99, rate(quorate_stage_seconds_bucket{stage="sync"}[5m])) > 0.5
+          unless on (job, instance)
+          (rate(quorate_cpu_wait_seconds_total[5m]) > 0.25 and avg_over_time(quorate_disk_sync_seconds[5m]) < 0.1)
         for: 10m
         labels: { severity: warning }
         annotations:

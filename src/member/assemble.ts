@@ -10,6 +10,7 @@ import { limits } from '../base/limits.js';
 import type { Log } from '../base/log.js';
 import { packageVersion } from '../base/package.js';
 import { parseAddress } from '../base/settings/address.js';
+import { SystemCpu } from '../base/system/cpu.js';
 import { heapLimit } from '../base/system/memory.js';
 import { isSupervised } from '../base/system/parent-channel.js';
 import { errorMessage } from '../base/thrown.js';
@@ -217,6 +218,7 @@ async function openReplica(
       downMs: context.downMs,
       maxBackoffMs: settings.members.some((each) => each.xdsAddress) || self.xdsAddress ? limits.xdsBackoffMs : 0,
     },
+    cpu: new SystemCpu(),
     comparesClocks: true,
     isReadyForWork,
     bounds: boundsFor(heapBytes),

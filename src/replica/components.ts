@@ -67,8 +67,10 @@ export function createComponents(options: ReplicaOptions, loaded: StateMachine) 
       applier.onPersisted(meta);
       consistencyCheck.onPersisted(meta.appliedIndex);
     },
+    onSyncing: (entries, startedAt): void => monitors.syncTime.onSyncing(entries, startedAt),
     onWritten: (startedAt, isSynced): void => {
-      stages.onSynced(startedAt);
+      if (isSynced) stages.onSynced(startedAt);
+      monitors.syncTime.onWritten();
       monitors.diskStall.onWritten(isSynced);
     },
   });
@@ -155,7 +157,7 @@ export function createComponents(options: ReplicaOptions, loaded: StateMachine) 
     consistencyCheck,
   });
   const compactor = new Compactor(options, { consensus, applier, monitors, trimmer, writes });
-  const slowDisk = new SlowDisk(options, persister, leadership);
+  const slowDisk = new SlowDisk(options, persister, leadership, monitors);
 
   // The handlers of turns and of peer events.
   const driver = new RaftDriver(options, {

@@ -1,6 +1,7 @@
 /** The dependencies of a replica, supplied by the member process (member.ts) or by the simulator. */
 import type { Log } from '../base/log.js';
 import type { Random } from '../base/random.js';
+import type { Cpu } from '../base/system/cpu.js';
 import type { BoundsAt } from '../core/machine/bounds.js';
 import type { Identity, Store, StoredState } from '../storage/store.js';
 import type { ReplicaBounds } from './bounds.js';
@@ -53,6 +54,8 @@ export interface ReplicaOptions {
   readonly maxBytes?: number | undefined;
   /** Enables the monitoring of free disk space (disk-space.ts). */
   readonly disk?: DiskSettings | undefined;
+  /** Enables the measuring of waits for a CPU (cpu-wait.ts), which then do not count as the disk's time. */
+  readonly cpu?: Cpu;
   /** Compares the wall clock with the peers', and corrects it (wall-clocks.ts). */
   readonly comparesClocks?: boolean;
   readonly random: Random;

@@ -36,6 +36,8 @@ export interface PersisterEvents {
   onPersisted(token: number | undefined, messages: readonly RaftMessage[]): void;
   /** Called when the state machine's writes up to this index are readable from the store. */
   onAppliedPersisted(meta: StateMachineMeta): void;
+  /** Called when a write that includes an fsync has been handed to the store. */
+  onSyncing?(entries: readonly Entry[], now: number): void;
   /** Called when a disk write completes, with its start time and whether it included an fsync. */
   onWritten?(startedAt: number, isSynced: boolean): void;
 }
@@ -119,6 +121,7 @@ export class Persister {
     this.writing = batch;
     this.startedAt = now;
     this.store.write(batch, () => this.onWritten(batch));
+    if (urgent && this.writing === batch) this.events.onSyncing?.(batch.entries, now);
   }
 
   /**

@@ -134,6 +134,7 @@ export class MemberReplica implements Replica {
 
   private runUpkeep(now: number): void {
     const { consensus, persister, slowDisk, overload, backlogs, leaderDuties, monitors, compactor } = this.components;
+    monitors.cpuWait.tick(now);
     if (persister.busy) slowDisk.onTick(consensus.raft, consensus.status, this.machine, now);
     overload.tick(now);
     backlogs.tick(now);
@@ -354,7 +355,7 @@ export class MemberReplica implements Replica {
   }
 
   load(): ReplicaLoad {
-    const { writes, reads, stages, leaderChanges } = this.components;
-    return loadOf(writes.counts, reads.counts, stages, leaderChanges.count);
+    const { writes, reads, stages, monitors, leaderChanges } = this.components;
+    return loadOf(writes.counts, reads.counts, stages, monitors, leaderChanges.count);
   }
 }

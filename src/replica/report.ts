@@ -1,6 +1,7 @@
 /** Builds the status and load reports that a replica exposes to the protocols. */
 import type { StateMachine } from '../core/machine/state-machine.js';
 import type { RaftStatus } from '../core/raft/types.js';
+import type { Monitors } from './monitor/monitors.js';
 import type { Stages } from './monitor/stages.js';
 import type { ReadPath } from './read-path.js';
 import type { ReplicaLoad, ReplicaStatus } from './types.js';
@@ -27,6 +28,7 @@ export function loadOf(
   writes: WritePath['counts'],
   reads: ReadPath['counts'],
   stages: Stages,
+  { syncTime, cpuWait }: Pick<Monitors, 'syncTime' | 'cpuWait'>,
   leadersSeen: number,
 ): ReplicaLoad {
   return {
@@ -39,5 +41,8 @@ export function loadOf(
     readsWaiting: reads.waiting,
     shedCalls: { ...writes.shedCalls, reads: reads.shedCalls },
     stages,
+    recentSyncMs: syncTime.recentMs,
+    cpu: cpuWait.report,
+    cpuWaitedMs: cpuWait.waitedMs,
   };
 }

@@ -1,5 +1,6 @@
 /** The interface through which protocols use a member. */
 
+import type { CpuReport } from '../base/cpu-shortage.js';
 import type { QuorateError } from '../base/errors.js';
 import type { Faults } from '../base/faults.js';
 import type { ClusterId, ClusterTime, Index, MemberId, Principal, Revision, Term } from '../base/ids.js';
@@ -95,6 +96,11 @@ export interface ReplicaLoad {
   /** Requests rejected with OVERLOADED since startup, by cause. */
   readonly shedCalls: ShedCalls & { readonly reads: number };
   readonly stages: Stages;
+  /** The disk's own time for a recent sync (monitor/sync-time.ts). Undefined before the first. */
+  readonly recentSyncMs?: number | undefined;
+  /** The recent wait for a CPU, and the total since startup (monitor/cpu-wait.ts). */
+  readonly cpu?: CpuReport | undefined;
+  readonly cpuWaitedMs: number;
 }
 
 /**

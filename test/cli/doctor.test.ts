@@ -3,6 +3,7 @@ import { writeFileSync } from 'node:fs';
 import { beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { z } from 'zod';
 import { KNOWN_LEVEL } from '../../src/base/levels.js';
+import { examineCluster } from '../../src/cli/doctor/cluster.js';
 import { noteEndOfLife } from '../../src/cli/doctor/end-of-life.js';
 import type { Finding } from '../../src/cli/doctor/findings.js';
 import { examineProduction } from '../../src/cli/doctor/production.js';
@@ -182,4 +183,16 @@ describe("the members' safeguards", () => {
     expect(checkSafeguards(members, false)).toEqual([]);
     expect(checkSafeguards(members, true).map(({ state }) => state)).toEqual(['warning', 'warning', 'warning']);
   });
+});
+
+it('names the CPU of a starved member, and not the mean of its late syncs', async () => {
+  const cpu = { waitShare: 0.88, estimated: false, quotaCores: 0.1, throttledShare: 0.93 };
+  const starved = (await memberViews(servers(), 60_000, false)).map((view) => ({
+    ...view,
+    status: view.status && { ...view.status, syncMeanMs: 47.5, recentSyncMs: 0.3, cpu },
+  }));
+  expect(examineCluster(starved).filter(({ check }) => check === 'cpu' || check === 'disk')).toMatchObject([
+    { check: 'disk', state: 'ok', found: expect.stringContaining('fsync takes 0.3 ms') },
+    { check: 'cpu', state: 'warning', found: expect.stringContaining('0.1 cores ran out in 93% of periods') },
+  ]);
 });

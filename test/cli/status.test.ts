@@ -45,6 +45,8 @@ function member(name: string, leader: string, term = 3): MemberView {
     exposedZnodes: 0,
     drill: false,
     safeguards: null,
+    recentSyncMs: 0,
+    cpu: null,
     memoryLimitBytes: 0,
     certificateEndMs: 0,
     caEndMs: 0,

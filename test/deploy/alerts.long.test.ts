@@ -33,7 +33,7 @@ test('a member or a sync exports every metric that the rules use', async () => {
     'up',
     ...(`${new SyncMetrics()}${new RegionMetrics()}`.match(/(?<=^# TYPE )\w+/gm) ?? []),
     ...(text.match(
-      /^\w+|(?<=^# TYPE )quorate_(?:alarm|releases_open|services_in_failover|(?:condition_start|token_expiry|tenant_quota|config_rejecting|service_unhealthy)_\w+)\b/gm,
+      /^\w+|(?<=^# TYPE )quorate_(?:alarm|disk_sync_seconds|releases_open|services_in_failover|(?:condition_start|token_expiry|tenant_quota|config_rejecting|service_unhealthy)_\w+)\b/gm,
     ) ?? []),
   ];
   for (const { alert, expr } of rules) {

@@ -7,6 +7,7 @@ import type { ClusterId, Key, LeaseId, MemberId, Revision } from '../../src/base
 import { KNOWN_LEVEL } from '../../src/base/levels.js';
 import { silentLog } from '../../src/base/log.js';
 import { seededRandom } from '../../src/base/random.js';
+import type { Cpu } from '../../src/base/system/cpu.js';
 import type { Command } from '../../src/core/machine/commands/all.js';
 import type { Outcome, PutCommand, RangeQuery } from '../../src/core/machine/types.js';
 import type { KeyVersion } from '../../src/core/model/key-version.js';
@@ -86,6 +87,9 @@ export class TestMember {
   quotaBytes: number | undefined;
   /** The error of the wall clock. */
   clockAheadMs = 0;
+  /** What the operating system reports, effective from the next start. */
+  cpu: Cpu | undefined;
+  readonly warnings: string[] = [];
   private held: (() => void)[] = [];
   private starts = 0;
 
@@ -143,7 +147,8 @@ export class TestMember {
           afterResponses: (callback) => callback(),
         },
         knownLevel,
-        log: silentLog,
+        ...(this.cpu && { cpu: this.cpu }),
+        log: { ...silentLog, warn: (_, message) => void this.warnings.push(message) },
         onFatal,
         onUnrecoverable: (others) => {
           this.unrecoverable = others;

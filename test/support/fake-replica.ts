@@ -323,7 +323,15 @@ export class FakeReplica implements Replica {
   load(): ReplicaLoad {
     const shedCalls = { wait: 0, connection: 0, member: 0, displaced: 0, reads: 0 };
     const writes = { writesWaiting: 0, writesWaitingBytes: 0, writesInFlight: 0, writesApplied: this.submitted.length };
-    return { ...writes, writesExpired: 0, leadersSeen: 1, readsWaiting: 0, shedCalls, stages: this.stages };
+    return {
+      ...writes,
+      writesExpired: 0,
+      leadersSeen: 1,
+      readsWaiting: 0,
+      shedCalls,
+      stages: this.stages,
+      cpuWaitedMs: 0,
+    };
   }
 
   status(): ReplicaStatus {

@@ -29,6 +29,8 @@ export const platform = {
   hasThreadPriorities: isLinux,
   /** Linux lists processes with their parents in /proc. */
   hasProcFs: isLinux && existsSync('/proc/self/stat'),
+  /** How late a timer can fire on an idle host. Windows rounds timers up to its clock tick of 15.6 ms. */
+  timerSlackMs: isWindows ? 17 : 3,
   nohupRedirectsStdin: isLinux,
   defaultEditor: isWindows ? 'notepad' : 'vi',
   urlOpener: isWindows ? 'explorer' : process.platform === 'darwin' ? 'open' : 'xdg-open',

@@ -1,4 +1,5 @@
 /** Diagnoses running members from their status. Version 0.1.0 omits some fields, which then read as 0. */
+import { isStarved } from '../../base/cpu-shortage.js';
 import { packageVersion } from '../../base/package.js';
 import type { MemberStatus } from '../../client/index.js';
 import { inOrder, leaderOf, type MemberView } from '../../terminal/connect/member-views.js';
@@ -6,6 +7,7 @@ import { size } from '../../terminal/output/table.js';
 import { causeIn } from '../../terminal/session.js';
 import {
   checkCertificate,
+  checkCpu,
   checkFsync,
   checkMemory,
   checkOpenFiles,
@@ -111,12 +113,19 @@ function checkFreeSpace({ name, diskFreeBytes, alarms }: MemberStatus): Finding 
   );
 }
 
+function checkSyncs({ name, recentSyncMs, syncMeanMs, cpu }: MemberStatus): Finding | false {
+  if (recentSyncMs > 0)
+    return checkFsync(name, recentSyncMs, cpu && isStarved(cpu) ? ' apart from waits for a CPU' : '');
+  // An older member reports only the mean.
+  return syncMeanMs > 0 && checkFsync(name, syncMeanMs, ' since startup, including waits for a CPU');
+}
+
 function examineMember(
   { address, clockOffsetMs, diskStalled }: MemberView,
   status: MemberStatus,
   requiresTls: boolean,
 ): Finding[] {
-  const { name, syncMeanMs, openFilesLimit, memoryLimitBytes, quotaBytes, certificateEndMs, caEndMs } = status;
+  const { name, openFilesLimit, memoryLimitBytes, quotaBytes, certificateEndMs, caEndMs } = status;
   const isPartitioned = status.leaderId === 0 || status.leaderContactAgeMs > idleTimeoutMs;
   const ports = `responds at ${address} ${isPartitioned ? 'but has no contact with a leader' : 'and is in contact with the leader'}`;
   const isPlain = clockOffsetMs !== undefined && certificateEndMs === 0;
@@ -136,8 +145,9 @@ function examineMember(
         'has no data, and serves no reads',
         'unless the cluster is new, a member has lost its disk; it catches up once it reaches a majority that has the data',
       ),
-    // The mean covers only the syncs that have completed.
-    syncMeanMs > 0 && !diskStalled && checkFsync(name, syncMeanMs),
+    // These figures cover only the syncs that have completed.
+    !diskStalled && checkSyncs(status),
+    status.cpu !== null && checkCpu(name, status.cpu),
     status.diskFreeBytes > 0 && checkFreeSpace(status),
     clockOffsetMs !== undefined && checkClock(name, clockOffsetMs),
     openFilesLimit > 0 && checkOpenFiles(name, openFilesLimit),

@@ -2,6 +2,7 @@
 
 import { renewalAdvice } from '../../base/conditions/cluster.js';
 import { quotaWarning } from '../../base/conditions/members.js';
+import { type CpuReport, cpuAdvice, cpuWaitText, isStarved } from '../../base/cpu-shortage.js';
 import { isLoopback, parseAddress } from '../../base/settings/address.js';
 import { raiseFileLimitHint } from '../../base/system/open-files.js';
 import { dayOf, warnBeforeMs } from '../../net/tls/credentials.js';
@@ -11,6 +12,7 @@ export interface Finding {
   readonly check:
     | 'members'
     | 'disk'
+    | 'cpu'
     | 'clock'
     | 'ports'
     | 'files'
@@ -57,9 +59,19 @@ export function stateOf(isWarning: boolean, isFailure = false): Finding['state']
   return isWarning ? 'warning' : 'ok';
 }
 
-export function checkFsync(of: string, meanMs: number): Finding {
+export function checkFsync(of: string, ms: number, caveat = ''): Finding {
   const advice = 'every write waits for fsync: put "data" on a dedicated local SSD';
-  return finding('disk', of, stateOf(meanMs > 10, meanMs > 200), `fsync takes ${meanMs.toFixed(1)} ms`, advice);
+  return finding('disk', of, stateOf(ms > 10, ms > 200), `fsync takes ${ms.toFixed(1)} ms${caveat}`, advice);
+}
+
+export function checkCpu(of: string, cpu: CpuReport): Finding {
+  return finding(
+    'cpu',
+    of,
+    stateOf(isStarved(cpu)),
+    cpuWaitText(cpu),
+    `a starved member responds late: ${cpuAdvice(cpu)}`,
+  );
 }
 
 export function checkOpenFiles(of: string, limit: number): Finding {

@@ -1,13 +1,14 @@
 /** Checks whether this host can run the members that the settings assign to it. */
 
 import { randomUUID } from 'node:crypto';
-import { existsSync } from 'node:fs';
+import { existsSync, fdatasyncSync, writeSync } from 'node:fs';
 import { open, rm, statfs } from 'node:fs/promises';
 import path from 'node:path';
 import { silentLog } from '../../base/log.js';
 import { minNodeVersion } from '../../base/package.js';
 import { formatAddress, parseAddress } from '../../base/settings/address.js';
 import { nacosGrpcAddress } from '../../base/settings/nacos-ports.js';
+import { SystemCpu } from '../../base/system/cpu.js';
 import { describeFileError, volumeProblemOf } from '../../base/system/file-errors.js';
 import { availableMemory } from '../../base/system/memory.js';
 import { openFilesLimit } from '../../base/system/open-files.js';
@@ -85,18 +86,23 @@ async function checkDiskSpace(directory: string): Promise<Finding> {
   );
 }
 
-/** Measures fsync latency by appending and syncing, as the Raft log does. */
+/**
+ * Measures fsync latency by appending and syncing, as the Raft log does. The calls block the main thread, because only its
+ * wait for a CPU is known, and that is not the disk's time.
+ */
 async function meanSyncMs(directory: string): Promise<number> {
   const name = path.join(directory, `.doctor-${randomUUID()}`);
   const file = await open(name, 'wx', 0o600);
   try {
-    const startedAt = performance.now();
+    const cpu = new SystemCpu();
+    const [startedAt, waitedMs] = [performance.now(), cpu.waitedMs()];
     let syncs = 0;
     do {
-      await file.write(Buffer.alloc(4_096, syncs + 1));
-      await file.datasync();
+      writeSync(file.fd, Buffer.alloc(4_096, syncs + 1));
+      fdatasyncSync(file.fd);
     } while (++syncs < maxSyncs && performance.now() - startedAt < maxSyncTestMs);
-    return (performance.now() - startedAt) / syncs;
+    const starvedMs = waitedMs === undefined ? 0 : (cpu.waitedMs() ?? waitedMs) - waitedMs;
+    return (performance.now() - startedAt - starvedMs) / syncs;
   } finally {
     await file.close();
     await rm(name);

@@ -281,6 +281,8 @@ const legacyStatusDefaults: Partial<StatusResponse> = {
   exposedZnodes: 0,
   drill: false,
   safeguards: null,
+  recentSyncMs: 0,
+  cpu: null,
 };
 
 const procedures = {

@@ -138,9 +138,12 @@ async function statusOf(call: Access, hashed: SharedWork<StateHash> | undefined)
 /** Host and certificate details for `quorate doctor` to check. */
 function hostStatus(replica: Replica, credentials: Credentials | undefined): StatusResponseIn {
   const files = openFilesLimit();
+  const { stages, recentSyncMs = 0, cpu = null } = replica.load();
   return {
     wallClockMs: Date.now(),
-    syncMeanMs: replica.load().stages.typicalSyncMs,
+    syncMeanMs: stages.typicalSyncMs,
+    recentSyncMs,
+    cpu,
     openFilesLimit: Number.isSafeInteger(files) ? files : 0,
     memoryLimitBytes: availableMemory(),
     certificateEndMs: credentials?.expiresAt.member ?? 0,

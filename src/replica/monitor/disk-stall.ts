@@ -7,6 +7,7 @@ import { electionMsOf, type ReplicaOptions } from '../options.js';
 import type { Persister } from '../persister.js';
 import type { Alarm, Alarms } from './alarms.js';
 import type { MemberReports } from './member-reports.js';
+import type { SyncTime } from './sync-time.js';
 
 /** A disk is stalled after twice the longest sync that elections tolerate (core/raft/disk-pace.ts). */
 const limit = { elections: 10, minMs: 10_000 };
@@ -17,17 +18,18 @@ const reportMs = 2_000;
 
 interface Parts {
   readonly persister: Pick<Persister, 'busy'>;
+  readonly syncTime: Pick<SyncTime, 'watch'>;
   readonly reports: Pick<MemberReports, 'conditionOf'>;
   readonly alarms: Pick<Alarms, 'list' | 'set'>;
   readonly members: { readonly list: readonly { readonly id: MemberId; readonly name: string }[] };
 }
 
 export class DiskStall {
+  /** How long the write in flight has taken, without the time in which this process was paused or had no CPU. */
+  writingMs = 0;
   private readonly limitMs: number;
-  /** Advances with ticks, so that a pause of this process is not blamed on the disk. */
+  /** Advances with ticks. */
   private clock = 0;
-  /** The last time that a write completed, or that none was in flight. */
-  private progressAt = 0;
   private syncedAt = 0;
   private stalledAt: number | undefined;
   private isProbing = false;
@@ -51,13 +53,16 @@ export class DiskStall {
     return this.stalledAt !== undefined && this.clock - this.stalledAt >= probeMs.healthy + reportMs;
   }
 
-  /** @param isCurrent false if this member may be out of date, since the last write dates its state after a restart */
-  tick(isCurrent: boolean): void {
+  /**
+   * @param isCurrent false if this member may be out of date, since the last write dates its state after a restart
+   * @param runMs how much of this tick the process was able to run
+   */
+  tick(isCurrent: boolean, runMs: number): void {
     this.clock += this.options.tickMs;
     if (this.isProbing || this.parts.persister.busy) {
-      if (this.clock - this.progressAt > this.limitMs) this.stalledAt ??= this.clock;
+      this.writingMs += runMs;
+      if (this.writingMs > this.limitMs) this.stalledAt ??= this.clock;
     } else {
-      this.progressAt = this.clock;
       const idleMs = this.clock - this.syncedAt;
       if (this.isStalled ? idleMs >= probeMs.stalled : isCurrent && idleMs >= probeMs.healthy) this.probe();
     }
@@ -67,16 +72,19 @@ export class DiskStall {
   /** Only a sync well within the limit ends a stall, so that the alarm of a very slow disk does not flap. */
   onWritten(isSynced: boolean): void {
     if (isSynced) {
-      if (this.clock - this.progressAt <= this.limitMs / 2) this.stalledAt = undefined;
+      if (this.writingMs <= this.limitMs / 2) this.stalledAt = undefined;
       this.syncedAt = this.clock;
     }
-    this.progressAt = this.clock;
+    this.writingMs = 0;
   }
 
   /** The store writes in order, so this also waits for a write that bypasses the persister, such as a snapshot's. */
   private probe(): void {
     this.isProbing = true;
-    this.options.store.sync().then(() => {
+    const synced = this.options.store.sync();
+    const endWatch = this.parts.syncTime.watch(0);
+    synced.then(() => {
+      endWatch();
       this.isProbing = false;
       this.onWritten(true);
     }, this.options.onFatal);

@@ -10,11 +10,13 @@ import type { ReplicaOptions } from '../options.js';
 import type { Persister } from '../persister.js';
 import type { ClockMessage, DiskMessage, PeerStatus } from '../transport/transport.js';
 import type { Alarms } from './alarms.js';
+import { CpuWait } from './cpu-wait.js';
 import { DiskSpace } from './disk-space.js';
 import { DiskStall } from './disk-stall.js';
 import { MemberReports, type Phase } from './member-reports.js';
 import { Quota } from './quota.js';
 import { StepAside } from './step-aside.js';
+import { SyncTime } from './sync-time.js';
 import { WallClocks } from './wall-clocks.js';
 
 interface Dependencies {
@@ -33,6 +35,8 @@ export class Monitors {
   readonly quota: Quota;
   readonly diskSpace: DiskSpace;
   readonly diskStall: DiskStall;
+  readonly syncTime: SyncTime;
+  readonly cpuWait: CpuWait;
   readonly stepAsideListeners = new Set<() => void>();
   private readonly reports: MemberReports;
   private readonly stepAside: StepAside;
@@ -56,7 +60,10 @@ export class Monitors {
     });
     const consumerText = (): string => largestConsumerText(machine(), 'disk');
     this.diskSpace = new DiskSpace(self, options, peers, this.reports, alarms, consumerText);
-    this.diskStall = new DiskStall(options, { persister, reports: this.reports, alarms, members: peers });
+    this.cpuWait = new CpuWait(options);
+    this.syncTime = new SyncTime(options);
+    const { reports, syncTime } = this;
+    this.diskStall = new DiskStall(options, { persister, syncTime, reports, alarms, members: peers });
     this.stepAside = new StepAside(options, {
       reports: this.reports,
       quota: this.quota,
@@ -145,7 +152,7 @@ export class Monitors {
     this.updateQuota();
     this.diskSpace.tick(now);
     const { consensus, peers } = this.deps;
-    this.diskStall.tick(consensus.status.leader !== undefined && !this.isPaused);
+    this.diskStall.tick(consensus.status.leader !== undefined && !this.isPaused, this.cpuWait.runMs);
     consensus.raft.setStalled(peers.list.flatMap(({ id }) => (this.hasStalledDisk(id) ? id : [])));
   }
 

@@ -1,7 +1,7 @@
 /**
  * Reacts to a local disk write that takes longer than an election timeout. A leader transfers leadership if its
  * followers' disks are faster. Otherwise it stays leader, because a new leader would be just as slow and an election
- * needs even more disk writes.
+ * needs even more disk writes. A write is also slow on a member without CPU time, so the log names what delayed it.
  */
 import type { StateMachine } from '../../core/machine/state-machine.js';
 import type { Raft } from '../../core/raft/raft.js';
@@ -9,18 +9,43 @@ import type { RaftStatus } from '../../core/raft/types.js';
 import { electionMsOf, type ReplicaOptions } from '../options.js';
 import type { Persister } from '../persister.js';
 import type { Leadership } from '../writes/leadership.js';
+import type { CpuWait } from './cpu-wait.js';
+import type { DiskStall } from './disk-stall.js';
 
-/** Minimum interval between slow disk warnings, so that they do not flood the log. */
+/** Minimum interval between the warnings for one cause, so that they do not flood the log. */
 const warnIntervalMs = 60_000;
+
+const slowWrite = 'a write is taking longer than raft.election';
+const messages = {
+  disk: {
+    transfer: 'the disk is stalled; transferring leadership',
+    slow: `slow disk: ${slowWrite}, which delays changes`,
+  },
+  cpu: {
+    transfer: 'this member is short of CPU time; transferring leadership',
+    slow: `this member is short of CPU time, so ${slowWrite}`,
+  },
+  pause: {
+    transfer: 'this process was paused or busy during a write; transferring leadership',
+    slow: `this process was paused or busy, so ${slowWrite}`,
+  },
+};
+type Cause = keyof typeof messages;
+
+interface Measurements {
+  readonly diskStall: Pick<DiskStall, 'writingMs'>;
+  readonly cpuWait: Pick<CpuWait, 'isStarvedNow'>;
+}
 
 export class SlowDisk {
   private readonly electionMs: number;
-  private warnedAt = Number.NEGATIVE_INFINITY;
+  private readonly warnedAt = new Map<Cause, number>();
 
   constructor(
     private readonly options: Pick<ReplicaOptions, 'electionTicks' | 'tickMs' | 'log'>,
     private readonly persister: Pick<Persister, 'busyFor'>,
     private readonly leadership: Pick<Leadership, 'proposeAnything'>,
+    private readonly measurements: Measurements,
   ) {
     this.electionMs = electionMsOf(options);
   }
@@ -29,8 +54,9 @@ export class SlowDisk {
   onTick(raft: Raft, { role, membership }: RaftStatus, machine: StateMachine, now: number): void {
     const ms = Math.round(this.persister.busyFor(now));
     if (ms <= this.electionMs / 2) return;
+    const cause = this.causeOf(ms);
     if (role === 'leader' && this.isOutpaced(raft, ms)) {
-      this.options.log.warn({ ms }, 'the disk is stalled; transferring leadership');
+      this.options.log.warn({ ms }, messages[cause].transfer);
       raft.transferLeadership(undefined);
       return;
     }
@@ -38,9 +64,16 @@ export class SlowDisk {
     // write.
     if (role === 'leader' && membership.voters.length > 2 && !raft.pace().behind)
       this.leadership.proposeAnything(raft, machine, now);
-    if (ms <= this.electionMs || now - this.warnedAt < warnIntervalMs) return;
-    this.warnedAt = now;
-    this.options.log.warn({ ms }, 'slow disk: a write is taking longer than raft.election, which delays changes');
+    if (ms <= this.electionMs || now - (this.warnedAt.get(cause) ?? Number.NEGATIVE_INFINITY) < warnIntervalMs) return;
+    this.warnedAt.set(cause, now);
+    this.options.log.warn({ ms }, messages[cause].slow);
+  }
+
+  /** The disk is the cause if most of the write's duration is its own time. */
+  private causeOf(ms: number): Cause {
+    const { diskStall, cpuWait } = this.measurements;
+    if (diskStall.writingMs > ms / 2) return 'disk';
+    return cpuWait.isStarvedNow ? 'cpu' : 'pause';
   }
 
   /**

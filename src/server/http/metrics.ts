@@ -276,6 +276,16 @@ function addLoad(page: MetricsPage, load: ReplicaLoad): void {
   );
   const causes = Object.entries(shedCalls).map(([cause, count]) => [{ cause }, count] as const);
   page.counter('quorate_sheds_total', 'Total number of requests rejected by load shedding, by cause.', causes);
+  page.counter(
+    'quorate_cpu_wait_seconds_total',
+    'Total time in seconds that the main thread was ready to run but had no CPU, because of a quota or a busy host.',
+    [[{}, seconds(load.cpuWaitedMs)]],
+  );
+  page.gauges(
+    'quorate_disk_sync_seconds',
+    'Time in seconds that the disk has recently taken for an fsync, without the time that the member was busy or starved.',
+    load.recentSyncMs === undefined ? [] : [[{}, seconds(load.recentSyncMs)]],
+  );
   const { queue, sync, replicate, apply, reply } = stages;
   const timed = Object.entries({ queue, sync, replicate, apply, reply });
   page.histogram(

@@ -176,6 +176,29 @@ tests:
         exp_samples:
           - { labels: '{alertname="QuorateSlowDisk", severity="warning", job="quorate", instance="n1", stage="sync"}', value: 1 }
 
+  - name: two starved members, one of them with a slow disk
+    interval: 1m
+    input_series:
+      - { series: 'up{job="quorate", instance="n1"}', values: 1x200 }
+      - { series: 'quorate_stage_seconds_bucket{job="quorate", instance="n1", stage="sync", le="0.524288"}', values: 0+90x30 }
+      - { series: 'quorate_stage_seconds_bucket{job="quorate", instance="n1", stage="sync", le="1.048576"}', values: 0+100x30 }
+      - { series: 'quorate_stage_seconds_bucket{job="quorate", instance="n1", stage="sync", le="+Inf"}', values: 0+100x30 }
+      - { series: 'quorate_stage_seconds_bucket{job="quorate", instance="n2", stage="sync", le="0.524288"}', values: 0+90x30 }
+      - { series: 'quorate_stage_seconds_bucket{job="quorate", instance="n2", stage="sync", le="1.048576"}', values: 0+100x30 }
+      - { series: 'quorate_stage_seconds_bucket{job="quorate", instance="n2", stage="sync", le="+Inf"}', values: 0+100x30 }
+      - { series: 'quorate_cpu_wait_seconds_total{job="quorate", instance="n1"}', values: 0+50x30 }
+      - { series: 'quorate_cpu_wait_seconds_total{job="quorate", instance="n2"}', values: 0+50x30 }
+      - { series: 'quorate_cpu_wait_seconds_total{job="quorate", instance="n3"}', values: 0+6x30 }
+      - { series: 'quorate_disk_sync_seconds{job="quorate", instance="n1"}', values: 0.001x30 }
+      - { series: 'quorate_disk_sync_seconds{job="quorate", instance="n2"}', values: 0.6x30 }
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 15m
+        exp_samples:
+          - { labels: '{alertname="QuorateCpuStarved", severity="warning", job="quorate", instance="n1"}', value: 1 }
+          - { labels: '{alertname="QuorateCpuStarved", severity="warning", job="quorate", instance="n2"}', value: 1 }
+          - { labels: '{alertname="QuorateSlowDisk", severity="warning", job="quorate", instance="n2", stage="sync"}', value: 1 }
+
   - name: a certificate with 30 days and 5 minutes left
     interval: 1m
     input_series:

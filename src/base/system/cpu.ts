@@ -1,0 +1,108 @@
+/** What the operating system reports about this process's CPU time. Only Linux reports waits and quotas. */
+import { readFileSync } from 'node:fs';
+import path from 'node:path';
+import { platform } from './platform.js';
+
+/** A cgroup's CPU quota, and its counters of scheduling periods. */
+export interface CpuQuota {
+  readonly cores: number;
+  readonly periods: number;
+  /** The periods in which the quota ran out. */
+  readonly throttledPeriods: number;
+}
+
+export interface Cpu {
+  /** The CPU time that all threads have used. */
+  usedMs(): number;
+  /** The time that the main thread has been runnable without a CPU, because of a quota or of other processes. */
+  waitedMs(): number | undefined;
+  /** The smallest quota of this process's cgroup and its ancestors. */
+  quota(): CpuQuota | undefined;
+  /** How late a timer can fire on an idle host. */
+  readonly timerSlackMs: number;
+}
+
+/** Returns undefined for a file that cannot be read. */
+type ReadFile = (file: string) => string | undefined;
+
+export class SystemCpu implements Cpu {
+  readonly timerSlackMs = platform.timerSlackMs;
+  private readonly cgroups: readonly Cgroup[];
+
+  /** The files are in memory, so reading them never waits for a disk. */
+  constructor(private readonly read: ReadFile = readIfPresent) {
+    this.cgroups = cpuCgroups(read('/proc/self/cgroup') ?? '', read('/proc/self/mountinfo') ?? '');
+  }
+
+  usedMs(): number {
+    const { user, system } = process.cpuUsage();
+    return (user + system) / 1_000;
+  }
+
+  waitedMs(): number | undefined {
+    // A kernel that does not collect these statistics reports that the thread has never run.
+    const waitedNs = /^\d+ (\d+) [1-9]/.exec(this.read('/proc/self/schedstat') ?? '')?.[1];
+    return waitedNs === undefined ? undefined : Number(waitedNs) / 1e6;
+  }
+
+  quota(): CpuQuota | undefined {
+    const limited = this.cgroups
+      .map((each) => ({ ...each, cores: this.coresOf(each) }))
+      .filter(({ cores }) => cores > 0);
+    const [smallest] = limited.sort((a, b) => a.cores - b.cores);
+    if (!smallest) return undefined;
+    const stat = this.read(`${smallest.directory}/cpu.stat`) ?? '';
+    const counter = (name: string) => Number(new RegExp(`^${name} (\\d+)`, 'm').exec(stat)?.[1] ?? 0);
+    return { cores: smallest.cores, periods: counter('nr_periods'), throttledPeriods: counter('nr_throttled') };
+  }
+
+  /** Without a quota, the result is negative or NaN. */
+  private coresOf({ directory, version }: Cgroup): number {
+    if (version === 2) {
+      const [quotaUs, periodUs] = this.read(`${directory}/cpu.max`)?.split(' ') ?? [];
+      return Number(quotaUs) / Number(periodUs);
+    }
+    const quotaUs = Number(this.read(`${directory}/cpu.cfs_quota_us`));
+    return quotaUs > 0 ? quotaUs / Number(this.read(`${directory}/cpu.cfs_period_us`)) : quotaUs;
+  }
+}
+
+interface Cgroup {
+  readonly directory: string;
+  readonly version: 1 | 2;
+}
+
+/** Returns this process's cgroup of the CPU controller, followed by the ancestors that are mounted. */
+function cpuCgroups(membership: string, mountInfo: string): Cgroup[] {
+  const hasCpu = (list = '') => list.split(',').includes('cpu');
+  const groups = [...membership.matchAll(/^\d+:([^:\n]*):(.*)$/gm)];
+  // A host with both versions has each controller in only one of them.
+  const v1 = groups.find(([, controllers]) => hasCpu(controllers));
+  const own = (v1 ?? groups.find(([, controllers]) => controllers === ''))?.[2];
+  if (own === undefined) return [];
+  const mounts = mountInfo.matchAll(/^(?:\S+ ){3}(\S+) (\S+) .*- (cgroup2?) \S+ (\S+)$/gm);
+  for (const [, root = '', mountPoint = '', type, options] of mounts) {
+    if (v1 ? !hasCpu(options) : type !== 'cgroup2') continue;
+    // A container mounts only its own part of the hierarchy.
+    const names = path.posix.relative(unescaped(root), own).split('/').filter(Boolean);
+    if (names.includes('..')) continue;
+    return Array.from({ length: names.length + 1 }, (_, up) => ({
+      directory: path.posix.join(unescaped(mountPoint), ...names.slice(0, names.length - up)),
+      version: v1 ? 1 : 2,
+    }));
+  }
+  return [];
+}
+
+/** mountinfo writes spaces and backslashes in octal. */
+function unescaped(field: string): string {
+  return field.replace(/\\([0-7]{3})/g, (_, octal: string) => String.fromCharCode(Number.parseInt(octal, 8)));
+}
+
+function readIfPresent(file: string): string | undefined {
+  try {
+    return readFileSync(file, 'utf8');
+  } catch {
+    return undefined;
+  }
+}
