@@ -2,6 +2,7 @@
  * The view for a watch of service instances. Every message carries a checksum of the instances the client should have.
  */
 import type { Key, Revision } from '../../base/ids.js';
+import { limits } from '../../base/limits.js';
 import { withoutShare, withShare } from '../../base/registry/instance-checksum.js';
 import type { StateMachine } from '../../core/machine/state-machine.js';
 import type { Change } from '../../core/machine/types.js';
@@ -92,6 +93,8 @@ export class RegistryView implements WatchView<KeyVersion, Content> {
   }
 
   pass(changes: readonly Change[]): boolean {
+    // One revision can change many large instances, as in an evacuation. A snapshot is sent in chunks.
+    if (changes.reduce((sum, { current }) => sum + this.sizeOf(current), 0) >= limits.clientMessageBytes) return false;
     if (this.tracksClientState) return true;
     const delta = checksumDelta(changes);
     if (delta === undefined) return false;

@@ -4,6 +4,7 @@ import { Code } from '../../../src/base/errors.js';
 import { KNOWN_LEVEL } from '../../../src/base/levels.js';
 import { limits } from '../../../src/base/limits.js';
 import { MAX_RANK } from '../../../src/core/model/releases/release.js';
+import { InstanceStatus } from '../../../src/wire/proto/gen/quorate/v1/InstanceStatus.js';
 import {
   configService,
   type KeepAliveRequestIn,
@@ -11,10 +12,11 @@ import {
   type WatchConfigRequestIn,
   type WatchConfigResponse,
 } from '../../../src/wire/proto/gen/quorate.js';
+import { register as registerCommand } from '../../core/machine/builders.js';
 import { begin, move } from '../../core/machine/release-builders.js';
 import { type Api, collect, startApi } from '../../server/api-client.js';
 import { until } from '../../support/until.js';
-import { failures, type Opened, openConfig, openRegistry, publish } from './watch-fixture.js';
+import { failures, type Opened, openConfig, openRegistry, publish, register as registerIn } from './watch-fixture.js';
 
 let api: Api;
 const open: Opened<unknown>[] = [];
@@ -143,6 +145,39 @@ describe('a watch', () => {
     const sizes = messages.map((message) => message[kind]?.documents.map(({ value }) => value.length) ?? []);
     expect(sizes.flat()).toEqual(Array(restored).fill(large.length));
     for (const each of sizes) expect(each.length * large.length).toBeLessThan(limits.clientMessageBytes);
+  });
+
+  test.each([
+    { count: 20, kind: 'changes' },
+    { count: 50, kind: 'snapshot' },
+  ] as const)('gets $kind when an evacuation changes $count large instances at once', async ({ count, kind }) => {
+    // Only the protocol fields can be this large, but the watch treats all fields alike.
+    const metadata = { large: 'x'.repeat(100_000) };
+    for (let id = 0; id < count; id++) registerIn(api.replica, 'web', `w${id}`, { metadata });
+    const json = Buffer.from(
+      JSON.stringify({ address: '127.0.0.1', port: 80, origin: { kind: 'region', name: 'eu' } }),
+    );
+    api.replica.apply({ ...registerCommand('eu.1', {}, '', 60_000), namespace: 'ns', json } as never);
+    const afterRevision = api.replica.machine.revision;
+    const evacuation = { kind: 'setEvacuation', patterns: ['ns/web'], excluded: [], region: 'eu' } as const;
+    for (const step of ['request', 'start'] as const) {
+      const revision = api.replica.machine.evacuations.get('ns/web')?.revision ?? 0;
+      api.replica.apply({ ...evacuation, step, revision, operatorName: 'ann', reason: '' });
+    }
+    const opened = openRegistry(api.replica, { namespace: 'ns', afterRevision });
+    open.push(opened);
+    const counts: number[] = [];
+    const kinds = new Set<string>();
+    await until('all are draining', () => {
+      for (const { changes, snapshot } of opened.take()) {
+        const instances = changes?.updated ?? snapshot?.instances ?? [];
+        counts.push(instances.filter(({ status }) => status === InstanceStatus.DRAINING).length);
+        if (instances.length > 0) kinds.add(changes ? 'changes' : 'snapshot');
+      }
+      return counts.reduce((sum, each) => sum + each, 0) === count;
+    });
+    expect([...kinds]).toEqual([kind]);
+    expect(Math.max(...counts) * metadata.large.length).toBeLessThan(limits.clientMessageBytes);
   });
 
   test('can send settings before its snapshot, without a checksum', async () => {
