@@ -198,9 +198,17 @@ class Client:
         self._reset()
         self._process.after_fork()
 
+    def _before_patch(self) -> None:
+        if self._registration:
+            self._registration.suspend()
+        self._process.suspend()
+
     def _after_patch(self) -> None:
+        registration = self._registration
         self._reset()
         self._process.resume()
+        if registration:
+            self._registration = registration.resume(self._process.control)
 
     def _start_in_worker(self) -> None:
         """uWSGI's fork hook calls this. So does every use of the client, because a program can replace that hook."""

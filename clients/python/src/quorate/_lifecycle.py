@@ -2,7 +2,6 @@
 
 import atexit
 import os
-import select
 import signal
 import sys
 import threading
@@ -14,7 +13,7 @@ from functools import cache, partial
 from types import FrameType
 from typing import Any, Protocol
 
-from . import _exit_status, _threads, _uwsgi
+from . import _exit_status, _gunicorn_master, _threads, _uwsgi
 from ._process import ORDERLY, UNKNOWN, Exit, Process
 from ._threads import Task
 from ._wrap import wrap
@@ -23,8 +22,6 @@ from ._wrap import wrap
 REPEAT_SECONDS = 2
 # Once the interpreter exits, nothing serves requests any more, so a long drain would be of no use.
 EXIT_SECONDS = 5
-# How long Gunicorn's workers get to accept the connections that are still queued after a drain.
-BACKLOG_SECONDS = 10
 # These modules fork in Python in order to run another program. Their child exits if that program is missing.
 _SPAWNERS = ("os", "gevent.subprocess", "ptyprocess.ptyprocess")
 # These modules end a child of multiprocessing with os._exit. In recent versions, they run its exit hooks first.
@@ -46,6 +43,8 @@ class OpenClient(Protocol):
 
     def _after_fork(self) -> None: ...
 
+    def _before_patch(self) -> None: ...
+
     def _after_patch(self) -> None: ...
 
     def _start_in_worker(self) -> None: ...
@@ -62,7 +61,7 @@ def add(client: OpenClient) -> None:
     _clients.append(client)
     _add_hooks()
     _threads.subscribe_to_gevent(_on_gevent_event)
-    _threads.unblock_gunicorn_master()
+    _gunicorn_master.unblock()
     if client._handles_signals:
         intercept(signal.SIGTERM)
 
@@ -126,6 +125,7 @@ class _Interceptor:
 
     def __init__(self, previous: Any) -> None:
         self.previous = previous
+        self._backlog = _gunicorn_master.Backlog(master) if (master := _gunicorn_master.find()) else None
         self._pid = 0
         self._received_at = 0.0
         self._is_ready = False
@@ -159,26 +159,12 @@ class _Interceptor:
         try:
             for client in clients:
                 (client._close if is_fatal else client._drain)(ORDERLY, None)
-            _outwait_backlog(self.previous)
+            if self._backlog:
+                self._backlog.outwait()
         finally:
             self._is_ready = True
             if not self._is_forwarded:
                 _signal_main_thread(number)
-
-
-def _outwait_backlog(handler: Any) -> None:
-    """If the handler is that of Gunicorn's master, waits until no connection is queued. Its shutdown would reset them.
-
-    Connections queue while every worker is busy, or while the master replaces workers that got the signal too.
-    """
-    master = getattr(handler, "__self__", None)
-    end = time.monotonic() + BACKLOG_SECONDS
-    # After a second signal, the master closes its sockets.
-    with suppress(OSError, ValueError, AttributeError):
-        while (sockets := getattr(master, "LISTENERS", None)) and time.monotonic() < end:
-            if not select.select(sockets, [], [], 0)[0]:
-                return
-            time.sleep(0.01)
 
 
 def _belongs_to_loop(handler: Any) -> bool:
@@ -257,15 +243,16 @@ def _add_hooks() -> None:
 
 
 def _on_gevent_event(event: Any) -> None:
-    """Replaces threads with greenlets. Gunicorn patches a worker after it has inherited a preloaded client."""
+    """Replaces threads with greenlets if gevent patches a process that has a client already."""
     name = type(event).__name__
     if name == "GeventWillPatchAllEvent" and not _threads.is_green():
         for client in _clients:
-            if not client._is_registered and not client._process.is_suspended:
-                client._process.suspend()
+            if not client._process.is_suspended:
+                client._before_patch()
                 _suspended_for_patch.append(client)
         _threads.join_all(0.1)
     elif name == "GeventDidPatchAllEvent":
+        _gunicorn_master.unblock()
         while _suspended_for_patch:
             _suspended_for_patch.pop()._after_patch()
 
@@ -286,7 +273,6 @@ def _on_uwsgi_exception(previous: Callable[..., object], kind: type, error: Base
 
 def _before_fork() -> None:
     for client in _clients:
-        _threads.subscribe_to_gevent(_on_gevent_event)
         client._process.counts.before_fork()
 
 

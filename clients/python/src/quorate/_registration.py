@@ -37,7 +37,7 @@ class _Drain(NamedTuple):
 class Registration:
     """Keeps an instance registered, and registers it again if it is lost."""
 
-    def __init__(self, channel: Channel, instance: Instance, is_listening: bool) -> None:
+    def __init__(self, channel: Channel, instance: Instance, is_listening: bool, lease: str = "") -> None:
         self._name = f"registration of {instance.service}/{instance.id}"
         self._channel = channel
         self._instance = instance
@@ -46,15 +46,26 @@ class Registration:
         self._fields = {name: value for name, value in vars(instance).items() if name not in ("service", "id")}
         self._fields["metadata"] = dict(instance.metadata)
         self._request_id, self._request_id_until = "", -math.inf
-        self._lease = ""
+        self._lease = lease
         self._retries = Retries(self._name)
         self._is_settled = threading.Event()
+        if lease:
+            self._is_settled.set()
         self._is_stopped = threading.Event()
         self._task = Task("registration", self._run)
 
     def abandon(self) -> None:
         """Leaves the registration to the parent of a forked child."""
         self._task.abandon()
+
+    def suspend(self) -> None:
+        """Stops the heartbeats for a moment. The instance stays registered."""
+        self._is_stopped.set()
+        self._task.join(TIMEOUT_SECONDS)
+
+    def resume(self, channel: Channel) -> "Registration":
+        """Returns a registration with a new task, which continues with the same lease."""
+        return Registration(channel, self._instance, self._is_listening, self._lease)
 
     def await_result(self, is_in_outage: Callable[[], bool]) -> None:
         """Raises QuorateError if the cluster rejects the instance."""

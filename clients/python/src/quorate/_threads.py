@@ -1,14 +1,13 @@
 """Background tasks: threads, or greenlets once gevent has patched the standard library."""
 
-import importlib
+import importlib.util
 import os
-import queue
 import sys
 import threading
 import time
-import traceback
 from collections import deque
 from collections.abc import Callable
+from contextlib import suppress
 from typing import Any
 
 # The threads of the tasks that have ended last.
@@ -75,22 +74,11 @@ def unpatched(module: str, name: str) -> Any:
     return monkey.get_original(module, name) if monkey else getattr(sys.modules[module], name)
 
 
-def unblock_gunicorn_master() -> None:
-    """Replaces the queue on which Gunicorn's master waits for signals, if a preloaded application has patched since.
-
-    The native queue never yields to a greenlet, so the master would neither follow changes nor renew its lease.
-    """
-    for frame, _ in traceback.walk_stack(sys._getframe()) if is_green() else ():
-        master: Any = frame.f_globals.get("__name__") == "gunicorn.arbiter" and frame.f_locals.get("self")
-        if isinstance(signals := getattr(master, "SIG_QUEUE", None), unpatched("queue", "SimpleQueue")):
-            master.SIG_QUEUE = queue.SimpleQueue()
-            while not signals.empty():
-                master.SIG_QUEUE.put(signals.get())
-
-
 def subscribe_to_gevent(listener: Callable[[Any], None]) -> None:
-    """Subscribes to the events of monkey-patching, if the program has imported gevent."""
-    if "gevent" in sys.modules:
-        subscribers = importlib.import_module("gevent.events").subscribers
-        if listener not in subscribers:
-            subscribers.append(listener)
+    """Subscribes to the events of monkey-patching, if gevent is installed. The program may import it only later."""
+    with suppress(ImportError):
+        if "gevent" in sys.modules or importlib.util.find_spec("gevent"):
+            # gevent publishes its events through this small package. Importing gevent itself has side effects.
+            subscribers = importlib.import_module("zope.event").subscribers
+            if listener not in subscribers:
+                subscribers.append(listener)

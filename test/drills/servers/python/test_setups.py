@@ -8,7 +8,7 @@ import subprocess
 import sys
 import tempfile
 import unittest
-from contextlib import suppress
+from contextlib import contextmanager, suppress
 from http.client import HTTPConnection
 from pathlib import Path
 from urllib.request import urlopen
@@ -36,9 +36,23 @@ WSGIServer(("127.0.0.1", int(os.environ["PORT"])), application).serve_forever()
 UWSGI = "uwsgi --http-socket 127.0.0.1:$PORT --module app --need-app --processes 2 --thunder-lock "
 CERTIFICATE = "openssl req -x509 -nodes -subj /CN=member -addext subjectAltName=IP:127.0.0.1 -out crt -keyout key"
 GUNICORN = "python3 -m gunicorn --bind 127.0.0.1:$PORT app "
+# The application is loaded after the master was created, which it would not be if it were the configuration too.
+PRELOADING = GUNICORN + "-k gevent --preload -c hooks.py"
 HOOKS = """
 def when_ready(server):
     client.register()
+"""
+# Hides an attribute of Gunicorn's master from the library.
+WITHOUT = """
+import sys
+from gunicorn.arbiter import Arbiter
+
+def hide(self, name):
+    if name == "%s" and sys._getframe(1).f_globals["__name__"].startswith("quorate"):
+        raise AttributeError(name)
+    return object.__getattribute__(self, name)
+
+Arbiter.__getattribute__ = hide
 """
 
 
@@ -48,6 +62,8 @@ class SetupTest(MemberTest):
         self.addCleanup(directory.cleanup)
         self.directory = Path(directory.name)
         (self.directory / "app.py").write_text(app)
+        (self.directory / "log").touch()
+        (self.directory / "hooks.py").write_text('when_ready = lambda server: __import__("app").when_ready(server)')
         with socket.create_server(("127.0.0.1", 0)) as probe:
             self.port = probe.getsockname()[1]
         own = {"PORT": str(self.port), "QUORATE_ENDPOINTS": self.member.endpoint, "HOME": directory.name}
@@ -95,30 +111,48 @@ class SetupTest(MemberTest):
         until(lambda: fix in self.log() and fix in str(self.last_polls()))
         self.assertEqual(self.confirmations(), 0)
 
-    def serves_queued_requests(self, kill, app=APP):
-        self.start(GUNICORN + "--preload -c python:app", app + HOOKS)
+    def serves_queued_requests(self, kill, app=APP, options="", requests=3, seconds=1):
+        self.start(f"{GUNICORN} --preload -c python:app {options}", app + HOOKS)
         until(self.get)
-        connections = [HTTPConnection("127.0.0.1", self.port, timeout=30) for _ in range(3)]
+        connections = [HTTPConnection("127.0.0.1", self.port, timeout=60) for _ in range(requests)]
         for connection in connections:
             self.addCleanup(connection.close)
-            connection.request("GET", "/?1")
+            connection.request("GET", f"/?{seconds}")
         kill(self.server.pid, signal.SIGTERM)
-        self.assertEqual([connection.getresponse().status for connection in connections], [200] * 3)
-        self.assertEqual(self.server.wait(30), 0)
+        self.assertEqual([connection.getresponse().status for connection in connections], [200] * requests)
+        self.drains(status=0)
+
+    def drains(self, status):
+        self.assertEqual(self.server.wait(30), status)
         self.assertTrue(self.member.bodies("/drain"))
-        self.assertNotIn("Traceback", self.log())
+        self.assertNotRegex(self.log(), "Traceback|Gunicorn|too late")
+
+    def stays_registered(self, command, app, processes=2, status=0):
+        self.follows(command, app, processes)
+        renewals = len(self.member.bodies("/renew"))
+        until(lambda: len(self.member.bodies("/renew")) > renewals)
+        self.server.terminate()
+        self.drains(status)
+        methods = [method for method, path, _ in self.member.requests if path.endswith(f"-{self.port}")]
+        self.assertEqual(methods, ["PUT", "DELETE"])
+
+    @contextmanager
+    def member_with_tls(self):
+        """Yields the file of its certificate."""
+        with tempfile.TemporaryDirectory() as directory:
+            subprocess.run(CERTIFICATE.split(), cwd=directory, check=True, capture_output=True)
+            tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+            tls.load_cert_chain(f"{directory}/crt", f"{directory}/key")
+            self.member.socket = tls.wrap_socket(self.member.socket, server_side=True)
+            yield f"{directory}/crt"
 
     def test_uwsgi(self):
         self.follows(UWSGI + "--master")
         self.counts_a_hung_request()
 
     def test_uwsgi_workers_report_their_exit_over_tls(self):
-        with tempfile.TemporaryDirectory() as directory:
-            subprocess.run(CERTIFICATE.split(), cwd=directory, check=True, capture_output=True)
-            tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
-            tls.load_cert_chain(f"{directory}/crt", f"{directory}/key")
-            self.member.socket = tls.wrap_socket(self.member.socket, server_side=True)
-            self.follows(f"env QUORATE_CACERT={directory}/crt {UWSGI} --master --die-on-term")
+        with self.member_with_tls() as certificate:
+            self.follows(f"env QUORATE_CACERT={certificate} {UWSGI} --master --die-on-term")
             # A worker that is still finishing a request would run no hook.
             self.member.put("demo/app", "three", 3)
             until(lambda: self.confirmations() == 2)
@@ -174,6 +208,19 @@ class SetupTest(MemberTest):
         self.server.terminate()
         self.assertEqual(self.server.wait(30), 0)
 
+    def test_gunicorn_preloads_an_application_that_patches_last(self):
+        self.stays_registered(PRELOADING, "import gevent" + APP + PATCH + HOOKS)
+
+    def test_gunicorn_preloads_an_application_that_imports_gevent_last(self):
+        self.stays_registered(PRELOADING, APP + PATCH + HOOKS)
+
+    def test_gunicorn_preloads_an_application_that_does_not_patch_queues(self):
+        self.stays_registered(PRELOADING, APP + PATCH.replace("()", "(queue=False)") + HOOKS)
+
+    def test_gunicorn_patches_after_registering_over_tls(self):
+        with self.member_with_tls() as certificate:
+            self.stays_registered(f"env QUORATE_CACERT={certificate} {PRELOADING}", APP + HOOKS + f"    {PATCH}")
+
     def test_gunicorn_serves_queued_requests_before_it_stops(self):
         self.serves_queued_requests(os.kill)
 
@@ -183,6 +230,37 @@ class SetupTest(MemberTest):
     def test_a_patched_gunicorn_master_serves_queued_requests(self):
         self.serves_queued_requests(os.kill, PATCH + APP)
 
+    def test_gunicorn_with_reuse_port_serves_queued_requests(self):
+        self.serves_queued_requests(os.kill, options="--reuse-port --workers 3", requests=9, seconds=2)
+
+    def test_gunicorn_with_reuse_port_waits_longer_for_a_queue_that_shrinks(self):
+        self.serves_queued_requests(os.kill, PATCH + APP, "--reuse-port", requests=13)
+
+    def test_gunicorn_with_reuse_port_ignores_the_queue_of_another_address(self):
+        self.start(PRELOADING + " --reuse-port", APP + HOOKS)
+        until(self.get)
+        other = ("127.0.0.2", self.port)
+        with socket.create_server(other), socket.create_connection(other):
+            self.server.terminate()
+            self.drains(status=0)
+
+    def test_gunicorn_warns_of_a_queue_that_its_workers_do_not_accept(self):
+        self.start(f"{GUNICORN} --reuse-port -c python:app", APP + HOOKS)
+        until(self.get)
+        for _ in range(2):
+            self.get("60", timeout=0.5)
+        self.server.terminate()
+        until(lambda: "Gunicorn's workers have not accepted" in self.log())
+
+    def test_a_gunicorn_without_listeners_gets_a_warning(self):
+        self.start(PRELOADING, WITHOUT % "LISTENERS" + APP + HOOKS)
+        until(self.get)
+        self.assertEqual(self.log().count("has no Arbiter.LISTENERS"), 1)
+
+    def test_a_patched_gunicorn_without_a_signal_queue_gets_a_warning(self):
+        self.start(PRELOADING, WITHOUT % "SIG_QUEUE" + APP + PATCH + HOOKS)
+        until(lambda: "has no Arbiter.SIG_QUEUE" in self.log())
+
     def test_gevent_drains_on_sigterm(self):
         self.follows("python3 app.py", PATCH + APP + "import subprocess; subprocess.run('true')" + SERVE, processes=1)
         self.counts_a_hung_request()
@@ -191,8 +269,15 @@ class SetupTest(MemberTest):
         self.assertTrue(self.member.bodies("/drain"))
         self.assertNotIn("Traceback", self.log())
 
-    def test_gevent_patches_too_late(self):
-        self.start("python3 app.py", APP + PATCH + SERVE)
+    def test_gevent_patches_after_the_client_was_created(self):
+        self.stays_registered("python3 app.py", APP + PATCH + SERVE, processes=1, status=-signal.SIGTERM)
+
+    def test_gevent_patches_after_the_client_has_registered(self):
+        app = APP + "client.register()\n" + PATCH + SERVE
+        self.stays_registered("python3 app.py", app, processes=1, status=-signal.SIGTERM)
+
+    def test_gevent_patches_single_modules_too_late(self):
+        self.start("python3 app.py", APP + PATCH.replace("patch_all", "patch_thread") + SERVE)
         self.rejects("monkey.patch_all()")
 
     def test_registering_under_hypercorn_names_quorate_run(self):
