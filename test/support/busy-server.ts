@@ -7,8 +7,8 @@ import { onTestFinished } from 'vitest';
 const [released, accepting] = [0, 1];
 
 const source = `
-  const { parentPort, workerData: { host, flags } } = require('node:worker_threads');
-  const server = require('node:net').createServer((socket) => socket.end()).listen(0, host, () => {
+  const { parentPort, workerData: { host, port, flags } } = require('node:worker_threads');
+  const server = require('node:net').createServer((socket) => socket.end()).listen(port, host, () => {
     parentPort.postMessage(server.address().port);
     Atomics.wait(flags, ${released}, 0);
     Atomics.wait(flags, ${accepting}, 0, 300);
@@ -16,9 +16,9 @@ const source = `
   });`;
 
 /** Starts a busy server for the current test, with this many connections in its listen backlog. */
-export async function startBusyServer(queued: number, host = '127.0.0.1') {
+export async function startBusyServer(queued: number, host = '127.0.0.1', wantedPort = 0) {
   const flags = new Int32Array(new SharedArrayBuffer(8));
-  const worker = new Worker(source, { eval: true, workerData: { host, flags } });
+  const worker = new Worker(source, { eval: true, workerData: { host, port: wantedPort, flags } });
   const [port] = await once(worker, 'message');
   const sockets = Array.from({ length: queued }, () => connect(port, host));
   onTestFinished(async () => {

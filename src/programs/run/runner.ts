@@ -170,8 +170,8 @@ function after(signal: AbortSignal, ms: number): AbortSignal {
 /** Waits until consumers have stopped calling the program, and it has accepted their connections. Never rejects. */
 export async function drain(registration: Registration, reason: string, options: RunOptions): Promise<void> {
   await waitForConsumers(registration, reason, options);
-  const { port } = options.instance;
-  if ((await waitForEmptyBacklog(port, backlogMs)) > 0)
+  const { address: host, port } = options.instance;
+  if ((await waitForEmptyBacklog({ host, port }, backlogMs)) > 0)
     options.report(
       'trouble',
       `connections to port ${port} were not accepted within ${formatDuration(backlogMs)}, so their requests may fail`,
