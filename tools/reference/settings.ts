@@ -42,6 +42,7 @@ export function settingsReference(): string {
     'Every member reads the same settings file, [cluster.yml](../../cluster.yml) by default, when it starts. A\n' +
       'duration is a number followed by `ms`, `s`, `m`, `h` or `d`. A size is a number followed by `KiB`, `MiB` or `GiB`.',
     'A dot in a name stands for nesting: `raft.election` is written as `raft: { election: 3s }`.',
+    'Any line ending works. A no-break space where YAML needs a space, as in text pasted from a web page, is an error.',
     ...sections.flatMap(({ name, description }) => [
       `## ${name}`,
       prose(description),

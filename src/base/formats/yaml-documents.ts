@@ -13,6 +13,7 @@ import {
   type SchemaOptions,
 } from 'yaml';
 import { limits } from '../limits.js';
+import { withLineFeeds } from './yaml-spaces.js';
 
 export interface ParsedYaml {
   readonly documents: Document.Parsed[];
@@ -32,7 +33,7 @@ export class YamlTooDeep extends Error {}
 
 /** @throws YamlTooDeep */
 export function parseYamlDocuments(written: string, options: Options): ParsedYaml {
-  const text = written.replace(/\r(?!\n)/g, '\n');
+  const text = withLineFeeds(written);
   const documents = parse(text, options);
   const paddings = documents.some(({ errors }) => errors.length > 0) ? missingIndentation(text) : [];
   const added = paddings.reduce((sum, [, spaces]) => sum + spaces, 0);

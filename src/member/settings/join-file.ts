@@ -3,7 +3,9 @@ import { readFileSync } from 'node:fs';
 import { parse, stringify } from 'yaml';
 import * as z from 'zod';
 import { ExitCode, FatalError } from '../../base/errors.js';
+import { findFalseSpace, lineAt, withLineFeeds } from '../../base/formats/yaml-spaces.js';
 import { parseAddress } from '../../base/settings/address.js';
+import { decodeTextFile } from '../../base/system/text-file.js';
 import { errorMessage } from '../../base/thrown.js';
 import type { CredentialSource } from '../../net/tls/credentials.js';
 
@@ -31,10 +33,12 @@ export type JoinFile = z.output<typeof schema>;
 export function readJoinFile(file: string): JoinFile {
   let content: string;
   try {
-    content = readFileSync(file, 'utf8');
+    content = decodeTextFile(readFileSync(file)).text;
   } catch (error) {
     throw new Error(`cannot read join file ${file}: ${errorMessage(error)}`);
   }
+  const space = findFalseSpace(content);
+  if (space) throw new Error(`${file}:${lineAt(content, space.offset)}: this line has ${space.message}`);
   const parsed = schema.safeParse(parsedYaml(content));
   if (!parsed.success) throw new Error(`${file} is not a join file: create one with "quorate invite"`);
   return parsed.data;
@@ -66,7 +70,7 @@ export function credentialsOfJoinFile(file: string): CredentialSource {
 
 function parsedYaml(content: string): unknown {
   try {
-    return parse(content);
+    return parse(withLineFeeds(content));
   } catch {
     return undefined;
   }

@@ -6,6 +6,7 @@ import { type Document, LineCounter, parseDocument, visit } from 'yaml';
 import type { z } from 'zod';
 import { ExitCode, FatalError } from '../../base/errors.js';
 import { at, positionOf } from '../../base/formats/position.js';
+import { findFalseSpace, withLineFeeds } from '../../base/formats/yaml-spaces.js';
 import { type ClusterId, keyOfText, type MemberId } from '../../base/ids.js';
 import { MiB } from '../../base/limits/units.js';
 import type { ConfiguredLimits } from '../../base/quotas/caller-limits.js';
@@ -166,15 +167,7 @@ export function loadSettings(file: string, defaults?: object): Settings {
  * @throws FatalError SETTINGS
  */
 export function parseSettings(text: string, file: string, problem?: string, defaults?: object): Settings {
-  const lines = new LineCounter();
-  const document = parseDocument(text, { lineCounter: lines, prettyErrors: false });
-  if (problem !== undefined) rejectGarbled(document, lines, file, problem);
-  const broken = document.errors[0] ?? document.warnings[0];
-  if (broken) {
-    const { line, column } = at(lines, broken.pos[0]);
-    throw settingsError(`${file}:${line}:${column}: not valid YAML: ${broken.message}`);
-  }
-  const contents = contentsOf(document, lines, file);
+  const { contents, document, lines } = parseYaml(text, file, problem);
   const isSection = typeof contents === 'object' && !Array.isArray(contents);
   const parsed = settingsSchema.safeParse(isSection ? { ...defaults, ...contents } : contents, {
     error: (issue) => (issue.input === undefined ? 'is missing' : undefined),
@@ -190,6 +183,31 @@ export function parseSettings(text: string, file: string, problem?: string, defa
   if (prometheus?.credentialsFile)
     prometheus.credentialsFile = pathAt(credentials, prometheus.credentialsFile, document, lines, file).path;
   return resolved(parsed.data, path.resolve(file), pathAt(['data'], data, document, lines, file));
+}
+
+/** @throws FatalError SETTINGS */
+function parseYaml(text: string, file: string, problem: string | undefined) {
+  const lines = new LineCounter();
+  const document = parseDocument(withLineFeeds(text), { lineCounter: lines, prettyErrors: false });
+  if (problem !== undefined) rejectGarbled(document, lines, file, problem);
+  const space = findFalseSpace(text);
+  // Earlier versions accepted such a character in a path, which must keep working if it holds data.
+  if (space && !isInUse(path.resolve(path.dirname(file), space.token))) {
+    const { line, column } = at(lines, space.offset);
+    throw settingsError(`${file}:${line}:${column}: this line has ${space.message}`);
+  }
+  const broken = document.errors[0] ?? document.warnings[0];
+  if (broken) {
+    const { line, column } = at(lines, broken.pos[0]);
+    throw settingsError(`${file}:${line}:${column}: not valid YAML: ${broken.message}`);
+  }
+  return { contents: contentsOf(document, lines, file), document, lines };
+}
+
+/** Reads a settings file that may be incomplete, without validating its fields. @throws FatalError SETTINGS */
+export function readSettingsFile(file: string): unknown {
+  const { text, problem } = decodeTextFile(readBytes(file));
+  return parseYaml(text, file, problem).contents;
 }
 
 function pathAt(field: string[], written: string, document: Document, lines: LineCounter, file: string): UserPath {

@@ -1,6 +1,7 @@
 /** A parsed YAML file that can tell the line of a value. */
 import { type Document, type ErrorCode, isScalar, LineCounter, parseDocument, visit } from 'yaml';
 import { at, positionOf } from '../../base/formats/position.js';
+import { findFalseSpace, withLineFeeds } from '../../base/formats/yaml-spaces.js';
 import type { Problems, SourceLocation } from './problems.js';
 
 /** Enough for every entry of a large manifest to use an alias, while an exponential expansion still fails quickly. */
@@ -19,11 +20,11 @@ export class YamlFile {
 
   constructor(
     readonly file: string,
-    text: string,
+    private readonly text: string,
   ) {
     // The library's check for duplicate keys takes quadratic time, and its pretty errors quote the file.
     const options = { lineCounter: this.lines, uniqueKeys: false, prettyErrors: false, stringKeys: true };
-    this.document = parseDocument(text, { ...options, logLevel: 'error' });
+    this.document = parseDocument(withLineFeeds(text), { ...options, logLevel: 'error' });
   }
 
   /** Returns the location of the key at a path, or of the deepest part of the path that exists. */
@@ -33,6 +34,12 @@ export class YamlFile {
 
   /** Returns undefined if the file is malformed. */
   value(problems: Problems): unknown {
+    const space = findFalseSpace(this.text);
+    if (space) {
+      // The parser's errors would point at other lines.
+      problems.add({ file: this.file, line: at(this.lines, space.offset).line }, `this line has ${space.message}`);
+      return undefined;
+    }
     const found = [...this.document.errors, ...this.document.warnings].map(({ pos, code }) => ({
       offset: pos[0],
       // Some of the library's messages contain text from the file, which could be a password.

@@ -3,6 +3,7 @@ import { homedir, tmpdir } from 'node:os';
 import path from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { ExitCode, FatalError } from '../../../src/base/errors.js';
+import { clusterNameIn } from '../../../src/member/settings/cluster-name.js';
 import { withoutDisabledProtocols } from '../../../src/member/settings/disabled-protocols.js';
 import { clusterIdOf, memberIdOf } from '../../../src/member/settings/identity.js';
 import { loadSettings, parseSettings } from '../../../src/member/settings/settings.js';
@@ -423,10 +424,38 @@ describe('the settings file', () => {
       return loadSettings(file);
     };
 
-    it.each(unambiguousEncodings)('parses the same in %s, with either line ending', (encoding) => {
+    it.each(unambiguousEncodings)('parses the same in %s, with any line ending', (encoding) => {
       const plain = load(savedAs('UTF-8', sample));
       expect(load(savedAs(encoding, sample))).toEqual(plain);
-      expect(load(savedAs(encoding, sample.replaceAll('\n', '\r\n')))).toEqual(plain);
+      for (const end of ['\r\n', '\r']) expect(load(savedAs(encoding, sample.replaceAll('\n', end)))).toEqual(plain);
+    });
+
+    it('names a no-break space in place of any space, or parses the same', () => {
+      const text = `${minimal}data: here # a comment\nraft:\n  election: 2s\n`;
+      const plain = load(Buffer.from(text));
+      for (const { index } of text.matchAll(/ /g)) {
+        const bytes = Buffer.from(`${text.slice(0, index)}\xa0${text.slice(index + 1)}`);
+        const lines = text.slice(0, index).split('\n');
+        const last = lines.at(-1) ?? '';
+        if (last.includes('#')) expect(load(bytes)).toEqual(plain);
+        else
+          expect(settingsError(() => load(bytes))).toContain(
+            `cluster.yml:${lines.length}:${last.length + 1}: this line has a no-break space (U+00A0)`,
+          );
+      }
+    });
+
+    it('keeps using a data directory whose name ends in a no-break space', () => {
+      mkdirSync(path.join(directory, 'data\xa0', 'n1'), { recursive: true });
+      expect(load(Buffer.from(`${minimal}data: data\xa0\n`)).directory).toBe(path.join(directory, 'data\xa0'));
+    });
+
+    it('gives the cluster name of an incomplete file, or the same errors', () => {
+      const file = path.join(directory, 'cluster.yml');
+      writeFileSync(file, '# Ours.\rcluster: shop\r');
+      expect(clusterNameIn(file)).toBe('shop');
+      writeFileSync(file, 'cluster:\xa0shop\n');
+      expect(settingsError(() => clusterNameIn(file))).toContain('cluster.yml:1:9: this line has a no-break space');
     });
 
     it('may be in Windows-1252 if only comments have non-ASCII characters', () => {

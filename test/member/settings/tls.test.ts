@@ -80,6 +80,10 @@ test('a join file contains everything that a member needs', async () => {
   const { tls, clusterName } = joinSettings(newcomer);
   expect(clusterName).toBe('shop');
   expect(tls?.credentialsOf('n2').read()).toMatchObject({ cert: content.cert, key: content.key, ca: content.ca });
+  await writeFile(file, `\uFEFF${joinFileText(content).replaceAll('\n', '\r')}`, 'utf16le');
+  expect(readJoinFile(file)).toEqual(content);
+  await writeFile(file, joinFileText(content).replace('name: ', 'name:\xa0'));
+  expect(() => readJoinFile(file)).toThrow('n2.join:4: this line has a no-break space');
   await writeFile(file, 'cluster: shop\n');
   expect(() => joinSettings(newcomer)).toThrow(/n2\.join is not a join file: create one with "quorate invite"/);
 });
