@@ -14,6 +14,8 @@ it.each([
   ['a.json', '{"password":hunter2}', 'is not valid JSON'],
   ['a.yaml', 'a: [hunter2\nb: 2', 'is not valid YAML'],
   ['a.yml', 'a: 1\na: 2', 'is not valid YAML at line 2'],
+  ['a.yml', 'a: !env HOME\nb: 1\nb: 2', 'is not valid YAML at line 3'],
+  ['a.yml', 'a: !If [b]\n---\na: [hunter2', 'is not valid YAML at line 3'],
   ['a.toml', 'a = hunter2', 'is not valid TOML at line 1'],
   ['a.xml', '<a>\n</hunter2>', 'is not XML in line 2'],
   ['a.properties', 'a=1\nb=C:\\users', 'has a malformed \\u escape in line 2'],
@@ -30,6 +32,22 @@ it.each([
     expect(errors).toContain(`warning: prod/${file}: this ${problem}`);
     expect(errors).not.toContain('hunter2');
   }
+});
+
+it.each(['utf8', 'utf16le'] as const)('a byte order mark of %s does not hide a syntax error', async (encoding) => {
+  save('a.json', Buffer.from('\uFEFF{\n"a": }', encoding));
+  const { errors } = await quorate('config put prod/a.json --file a.json');
+  expect(errors).toMatch(/warning: .*(byte order mark|UTF-16).*\nwarning: .*not valid JSON at line 2/);
+});
+
+it.each([
+  ['a: 1\npassword: !hunter2', 'line 2 has a tag without a value'],
+  ['a: 1\npassword: hunter2\xa0', 'line 2 has a no-break space'],
+])('%j gets a warning that does not fail --strict', async (text, warning) => {
+  save('a.yaml', text);
+  const { code, errors } = await quorate('config put prod/a.yaml --file a.yaml --strict');
+  expect([code, errors]).toEqual([0, expect.stringContaining(`warning: prod/a.yaml: ${warning}`)]);
+  expect(errors).not.toContain('hunter2');
 });
 
 it('the bundled CLI loads every parser', async () => {

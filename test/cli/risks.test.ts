@@ -74,6 +74,48 @@ it('edit asks about YAML that does not parse', async () => {
   expect([code, await config.get('prod/a.yaml')]).toEqual([1, undefined]);
 });
 
+describe('edit of JSON with comments', () => {
+  const withPort = (port: string) => `{\n  // The port.\n  "port": ${port},\n  "url": "http://a",\n}`;
+  async function edit(stored: string, edited: string, { typed = [] as string[], checkForm = false } = {}) {
+    const { config } = await setUp();
+    await config.put('prod/a.json', stored, { contentType: 'application/json' });
+    await config.putNamespace('prod', { checkForm });
+    save('edited', edited);
+    const terminal = { ...answering(...typed), environment: { EDITOR: 'cp edited' } };
+    const { code, errors } = await quorate('config edit prod/a.json --comment x', terminal);
+    if (code !== 0) rmSync(path.dirname(/saved in (.+)/.exec(errors)?.[1] ?? 'none/draft'), { recursive: true });
+    return { code, errors, questions: terminal.questions.join(), text: (await config.get('prod/a.json'))?.text() };
+  }
+
+  it('only warns if the stored version does not parse either', async () => {
+    expect(await edit(withPort('1'), withPort('2'))).toEqual({
+      code: 0,
+      errors: expect.stringContaining('warning: this is not valid JSON at line 2'),
+      questions: '',
+      text: withPort('2'),
+    });
+  });
+
+  it('reports a mistake after the first comment, and asks in a terminal', async () => {
+    expect(await edit(withPort('1'), withPort('two'), { typed: ['n'] })).toMatchObject({
+      errors: expect.stringContaining('warning: this is not valid JSON at line 3'),
+      questions: expect.stringContaining('Publish it anyway?'),
+      text: withPort('1'),
+    });
+  });
+
+  it.each([
+    ['the stored version parses', '{}', false],
+    ['the namespace checks syntax', withPort('1'), true],
+  ])('is rejected if %s', async (_, stored, checkForm) => {
+    expect(await edit(stored, withPort('2'), { typed: ['n'], checkForm })).toMatchObject({
+      code: 1,
+      questions: expect.stringContaining('Edit again?'),
+      text: stored,
+    });
+  });
+});
+
 it('push and copy warn before their own question', async () => {
   const { config } = await setUp();
   save('files/other', 'x');

@@ -89,6 +89,33 @@ describeInBrowser('editing and releasing as a user with limited permissions', (v
     }
   });
 
+  it('only warns about JSON whose stored version does not parse either, unless the namespace checks syntax', async () => {
+    const name = 'prod/web/appsettings.json';
+    const withPort = (port: string) => `{\n  // The port.\n  "port": ${port}\n}`;
+    await root.config.put(name, withPort('1'));
+    const page = await open(`/config/${name}`);
+    await setEditorText(editorOf(page), withPort('two'));
+    await sees(page, 'Invalid JSON, line 3');
+    await setEditorText(editorOf(page), withPort('2'));
+    await sees(page, 'Invalid JSON, line 2: comments are not allowed');
+    const button = page.getByRole('button', { name: 'Review changes' });
+    onTestFinished(async () => void (await root.config.putNamespace('prod', { checkForm: false })));
+    for (const checkForm of [true, false]) {
+      await root.config.putNamespace('prod', { checkForm });
+      await expect.poll(() => button.isDisabled()).toBe(checkForm);
+    }
+    await publish(page);
+    expect(await stored(name)).toBe(withPort('2'));
+  });
+
+  it('warns about a YAML tag without a value', async () => {
+    await root.config.put('prod/web/db.yaml', 'user: a');
+    const page = await open('/config/prod/web/db.yaml');
+    await setEditorText(editorOf(page), 'user: a\npassword: !a8Kq2');
+    await sees(page, 'Line 2 has a tag without a value');
+    await publish(page);
+  });
+
   it('works by keyboard alone: search, indentation, a schema error and publishing', async () => {
     const name = 'prod/web/pool.yaml';
     await root.config.put(name, 'name: web\npool:\n    size: 10');

@@ -5,6 +5,7 @@ import { isMapping, isScalar, type Mapping, type Node, type Scalar, stringOf, to
 import { Malformed } from './tree.js';
 import { type ParsedYaml, parseYamlDocuments, YamlTooDeep } from './yaml-documents.js';
 import { resolveYaml11, resolveYaml12 } from './yaml-scalars.js';
+import { lineAt } from './yaml-spaces.js';
 
 const TAG_PREFIX = 'tag:yaml.org,2002:';
 const taggedTypes = new Map([
@@ -16,10 +17,23 @@ const taggedTypes = new Map([
 
 /** Returns one node per YAML document in the text. @throws Malformed */
 export function readYaml(text: string): Node[] {
-  const { documents, offsetOf } = parse(text);
+  return readDocuments(text, parse(text), 'reject');
+}
+
+/**
+ * Checks the syntax. Unlike `readYaml`, it accepts custom tags such as !Ref, which only the application can interpret.
+ * @throws Malformed
+ */
+export function checkYaml(text: string): void {
+  readDocuments(text, parse(text), 'accept');
+}
+
+type CustomTags = 'accept' | 'reject';
+
+function readDocuments(text: string, { documents, offsetOf }: ParsedYaml, customTags: CustomTags): Node[] {
   const malformed = (position: number, problem: string) =>
-    new Malformed(`is not valid YAML at line ${text.slice(0, offsetOf(position)).split(/\r\n?|\n/).length}`, problem);
-  const reader = new Reader(malformed);
+    new Malformed(`is not valid YAML at line ${lineAt(text, offsetOf(position))}`, problem);
+  const reader = new Reader(malformed, customTags);
   return documents.map(({ errors: [error], contents }) => {
     if (error) throw malformed(error.pos[0], error.message);
     return reader.document(contents);
@@ -53,7 +67,13 @@ class Reader {
   /** Anchors by name. `value` is undefined while the anchored node is still being read. */
   private readonly anchors = new Map<string, { value?: Anchored }>();
 
-  constructor(private readonly malformed: (position: number, problem: string) => Malformed) {}
+  /** The nodes with a custom tag. They may stand for anything, as `!include` does. */
+  private readonly opaque = new Set<Node>();
+
+  constructor(
+    private readonly malformed: (position: number, problem: string) => Malformed,
+    private readonly customTags: CustomTags,
+  ) {}
 
   document(contents: yaml.ParsedNode | null): Node {
     this.anchors.clear();
@@ -87,9 +107,10 @@ class Reader {
   private content(parsed: Exclude<yaml.ParsedNode, yaml.Alias.Parsed>, depth: number): Node {
     if (yaml.isScalar(parsed)) return this.scalar(parsed);
     this.reach(depth + 1);
-    if (![undefined, '!', TAG_PREFIX + (yaml.isMap(parsed) ? 'map' : 'seq')].includes(parsed.tag))
-      throw this.unsupportedTag(parsed);
-    return yaml.isMap(parsed) ? this.mapping(parsed, depth) : parsed.items.map((item) => this.read(item, depth + 1));
+    const items = () =>
+      yaml.isMap(parsed) ? this.mapping(parsed, depth) : parsed.items.map((item) => this.read(item, depth + 1));
+    const isStandard = [undefined, '!', TAG_PREFIX + (yaml.isMap(parsed) ? 'map' : 'seq')].includes(parsed.tag);
+    return isStandard ? items() : this.customTagged(parsed, items);
   }
 
   private reach(levels: number): void {
@@ -103,11 +124,16 @@ class Reader {
     for (const pair of items) {
       const position = pair.key?.range[0] ?? range[0];
       const key = this.read(pair.key, depth + 1);
+      if (!isScalar(key) && this.opaque.has(key)) {
+        this.read(pair.value, depth + 1);
+        continue;
+      }
       if (!isScalar(key)) throw this.malformed(position, 'a key must be a scalar');
       const plainKey = key.source?.text.startsWith('!') ? undefined : key.source?.text;
       const value = this.read(pair.value, depth + 1);
       if (plainKey === '<<') {
-        for (const merged of Array.isArray(value) ? value : [value]) {
+        for (const merged of Array.isArray(value) && !this.opaque.has(value) ? value : [value]) {
+          if (this.opaque.has(merged)) continue;
           if (!isMapping(merged)) throw this.malformed(position, '<< needs a mapping or a list of mappings');
           for (const [name, entry] of merged) if (!mapping.has(name)) mapping.set(name, entry);
         }
@@ -129,7 +155,7 @@ class Reader {
     if (tag === '!' || tag === 'str') return stringOf(text);
     if (tag === 'binary' || tag === 'timestamp')
       return { ...stringOf(text), source: { format: 'YAML', text: `!!${tag} ${JSON.stringify(text)}` } };
-    if (!taggedTypes.has(tag)) throw this.unsupportedTag(parsed);
+    if (!taggedTypes.has(tag)) return this.customTagged(parsed, () => stringOf(`${parsed.tag} ${text}`));
     const plain = tag === 'float' && /^[-+]?\d+$/.test(text) ? `${text}.0` : text;
     const resolved = resolveYaml12(plain) ?? resolveYaml11(plain);
     if (!resolved || resolved.type !== taggedTypes.get(tag))
@@ -137,8 +163,12 @@ class Reader {
     return { ...resolved, source: { format: 'YAML', text: plain } };
   }
 
-  private unsupportedTag({ tag = '', range }: yaml.ParsedNode): Malformed {
-    return this.malformed(range[0], `the tag ${tag.replace(TAG_PREFIX, '!!')} is not supported`);
+  private customTagged<T extends Node>({ tag = '', range }: yaml.ParsedNode, read: () => T): T {
+    if (this.customTags === 'reject')
+      throw this.malformed(range[0], `the tag ${tag.replace(TAG_PREFIX, '!!')} is not supported`);
+    const node = read();
+    this.opaque.add(node);
+    return node;
   }
 
   private spend(characters: number): void {

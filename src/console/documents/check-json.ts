@@ -2,6 +2,8 @@ import { type JSONPath, type ParseError, parse, printParseErrorCode, visit } fro
 import type { SyntaxProblem } from '../../base/formats/tree.js';
 import { lineAt, linesOfValue, type Position } from './positions.js';
 
+export { withoutComments as withoutExtensions } from '../../base/json/comments.js';
+
 const messages: Partial<Record<ReturnType<typeof printParseErrorCode>, string>> = {
   InvalidSymbol: 'strings must be in double quotes',
   PropertyNameExpected: 'expected a property name; check for a trailing comma',

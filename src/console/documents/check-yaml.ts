@@ -3,6 +3,8 @@ import type { SyntaxProblem } from '../../base/formats/tree.js';
 import { parseYamlDocuments } from '../../base/formats/yaml-documents.js';
 import { lineAt, linesOfValue, type Position } from './positions.js';
 
+export { yamlWarnings as warnings } from '../../base/formats/yaml-warnings.js';
+
 interface Mistake {
   readonly offset: number;
   readonly message: string;

@@ -7,6 +7,10 @@ export type Format = Exclude<DataFormat, 'text'> | 'XML' | 'HTML';
 export interface Parser {
   /** Returns the first syntax error. Omitted if every text is valid. */
   check?(text: string): SyntaxProblem | undefined;
+  /** Returns likely mistakes, also in a valid text. A message follows "line 3 has". */
+  warnings?(text: string): SyntaxProblem[];
+  /** Blanks what only a dialect of the format allows, so that `check` finds the errors after it. */
+  withoutExtensions?(text: string): string;
   /** Returns the lines that a JSON Pointer may refer to. Omitted if schemas do not look into the format. */
   locate?(text: string, pointer: string): number[];
 }

@@ -1,10 +1,12 @@
 import { useEffect, useMemo, useState } from 'preact/hooks';
 import type { ApiError } from '../data/api.js';
 import { useDebounced } from '../data/use-debounced.js';
+import { useChecksSyntax } from '../rules/use-rules.js';
 import type { Content } from './content.js';
 import type { Draft } from './drafts.js';
 import { sizeProblem } from './files.js';
 import { type Format, formatOf, type Parser, parserOf } from './syntax.js';
+import { exists } from './versions.js';
 
 /** Texts longer than this are checked and compared when typing pauses instead of on every keystroke. */
 const longText = 20_000;
@@ -28,8 +30,15 @@ export function useSettled(text: string): string {
   return text.length <= longText ? text : paused;
 }
 
-/** Validates the content's size and syntax. Returns undefined if there is nothing to check. */
-export function useValidation({ text, bytes }: Content, format: Format | undefined): Validation | undefined {
+/**
+ * Validates the content's size and syntax. Returns undefined if there is nothing to check.
+ * @param isLenient makes a syntax error a warning in every format
+ */
+export function useValidation(
+  { text, bytes }: Content,
+  format: Format | undefined,
+  isLenient = false,
+): Validation | undefined {
   const loaded = useParser(format);
   const isDue = useSettled(text ?? '') === text;
   return useMemo((): Validation | undefined => {
@@ -43,20 +52,37 @@ export function useValidation({ text, bytes }: Content, format: Format | undefin
     if (!loaded.parser) return { state: 'warning', text: `not checked: cannot load the ${format} parser` };
     if (text === '' && format === 'JSON') return { state: 'pending', text: 'no JSON yet' };
     if (!loaded.parser.check || (text === '' && !isStrict)) return undefined;
-    const mistake = loaded.parser.check(text);
-    if (!mistake) return { state: 'valid', text: `valid ${format}` };
-    const { line, message: problem } = mistake;
-    return {
-      state: isStrict ? 'invalid' : 'warning',
-      text: `Invalid ${format}, line ${line}: ${problem}`,
-      line,
-      problem,
-    };
-  }, [bytes, format, loaded, isDue]);
+    return syntaxVerdict(text, format, loaded.parser, isStrict && !isLenient);
+  }, [bytes, format, loaded, isDue, isLenient]);
 }
 
-export function useDraftValidation({ name, content, contentType }: Draft): Validation | undefined {
-  return useValidation(content, content.hidden ? undefined : formatOf(name.key, contentType));
+function syntaxVerdict(text: string, format: Format, parser: Parser, isStrict: boolean): Validation {
+  const first = parser.check?.(text);
+  if (!first) {
+    const [warning] = parser.warnings?.(text) ?? [];
+    if (!warning) return { state: 'valid', text: `valid ${format}` };
+    const { line, message: problem } = warning;
+    return { state: 'warning', text: `Line ${line} has ${problem}`, line, problem };
+  }
+  // A tolerated comment must not hide a real mistake.
+  const other = !isStrict && parser.withoutExtensions && parser.check?.(parser.withoutExtensions(text));
+  const { line, message: problem } = other || first;
+  return {
+    state: isStrict ? 'invalid' : 'warning',
+    text: `Invalid ${format}, line ${line}: ${problem}`,
+    line,
+    problem,
+  };
+}
+
+/** If the stored version does not parse either, its application may accept a dialect, such as JSON with comments. */
+export function useDraftValidation({ name, base, content, contentType }: Draft): Validation | undefined {
+  const format = content.hidden ? undefined : formatOf(name.key, contentType);
+  const parser = useParser(format)?.parser;
+  const stored = base && exists(base) && !base.own && !base.content.hidden ? base.content.text : undefined;
+  const wasMalformed = useMemo(() => stored !== undefined && parser?.check?.(stored) !== undefined, [stored, parser]);
+  const checksSyntax = useChecksSyntax(wasMalformed ? name.namespace : undefined);
+  return useValidation(content, format, wasMalformed && !checksSyntax);
 }
 
 /**

@@ -13,6 +13,16 @@ export function useSettings(namespace: string): Live<NamespaceSettings> {
   );
 }
 
+/** Returns true if the namespace is known to reject syntax errors. It sends no request without a namespace. */
+export function useChecksSyntax(namespace: string | undefined): boolean {
+  const { data } = useLive(
+    async () => (namespace ? api('GET /namespaces/{namespace}/settings', { namespace, stale: true }) : undefined),
+    [namespace],
+    (event) => namespace !== undefined && changesNamespace(event, namespace),
+  );
+  return data?.checkForm === true;
+}
+
 /** Returns a namespace's schemas or, with `key`, those that apply to that document. */
 export function useSchemas(namespace: string, key?: string): Live<SchemaSummary[]> {
   return useLive(

@@ -8,7 +8,7 @@ import { runJob } from '../../content/work.js';
 import { need } from '../../core/model/grant.js';
 import { CommandError, CommandExit } from '../../terminal/exit-codes.js';
 import { withoutEditorArtifacts } from '../../terminal/files/saved-text.js';
-import { valueProblem } from '../../terminal/files/syntax.js';
+import { valueProblems } from '../../terminal/files/syntax.js';
 import { FileNames, fitsInPath } from '../../terminal/folder/file-names.js';
 import type { Cluster } from './cluster.js';
 import { mergeConflictLine } from './documents/compare.js';
@@ -156,7 +156,7 @@ async function needsVerbatim({ name, contentType, layers, secret, withheld }: Co
   if (withheld || (layers && Buffer.from(bytes).toString().trim() === '')) return false;
   const hasArtifacts = !secret && Buffer.compare(withoutEditorArtifacts(bytes, undefined), bytes) !== 0;
   const hasMarkers = !secret && mergeConflictLine(bytes) > 0;
-  return hasArtifacts || hasMarkers || (await valueProblem({ name, bytes, contentType }, false)) !== undefined;
+  return hasArtifacts || hasMarkers || (await valueProblems({ name, bytes, contentType }, false)).length > 0;
 }
 
 function violates(

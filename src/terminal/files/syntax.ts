@@ -21,7 +21,7 @@ const binaryType = /^(?:image|audio|video|font)\/|octet-stream/i;
 /** Parsers are loaded lazily to keep CLI startup fast. Each throws Malformed. */
 const parsers = {
   JSON: async () => (await import('../../base/formats/json.js')).readJson,
-  YAML: async () => (await import('../../base/formats/yaml-reader.js')).readYaml,
+  YAML: async () => (await import('../../base/formats/yaml-reader.js')).checkYaml,
   TOML: async () => (await import('../../base/formats/toml.js')).readToml,
   XML: async () => (await import('../../base/formats/xml.js')).checkXml,
   properties: async () => checkProperties,
@@ -51,8 +51,6 @@ export async function syntaxProblem(value: Value, mayQuote: boolean): Promise<st
     return undefined;
   } catch (error) {
     if (!(error instanceof Malformed)) throw error;
-    // A custom tag such as !Ref is valid YAML. The parser rejects it only because layers cannot merge it.
-    if (/^the tag .* is not supported$/.test(error.detail)) return undefined;
     return escapeControls(`this ${error.message}${mayQuote && error.detail ? `: ${error.detail}` : ''}`);
   }
 }
@@ -66,9 +64,16 @@ function encodingProblem({ bytes, contentType }: Value): string | undefined {
   return `the value is UTF-8, but its content type says charset=${charset}; change that with --content-type`;
 }
 
-/** Describes a problem with the value's encoding or syntax, if it has one. */
-export async function valueProblem(value: Value, mayQuote: boolean): Promise<string | undefined> {
-  return encodingProblem(value) ?? syntaxProblem(value, mayQuote);
+/** Describes the problems with the value's encoding and syntax. */
+export async function valueProblems(value: Value, mayQuote: boolean): Promise<string[]> {
+  return [encodingProblem(value), await syntaxProblem(value, mayQuote)].filter((problem) => problem !== undefined);
+}
+
+/** Describes likely mistakes that do not make the value invalid. They never quote from it. */
+export async function likelyMistakes(value: Value): Promise<string[]> {
+  if (formatToCheck(value) !== 'YAML') return [];
+  const { yamlWarnings } = await import('../../base/formats/yaml-warnings.js');
+  return yamlWarnings(decodeTextFile(value.bytes).text).map(({ line, message }) => `line ${line} has ${message}`);
 }
 
 export function strictOption(): Option {
@@ -92,11 +97,13 @@ export async function checkValues(
   let invalid = 0;
   let isMalformed = false;
   for (const value of values) {
-    const problem = await valueProblem(value, terminal.interactive && !value.secret);
-    if (problem === undefined) continue;
+    const name = escapeControls(value.name);
+    const problems = await valueProblems(value, terminal.interactive && !value.secret);
+    for (const problem of problems) terminal.writeError(`${strict ? '' : 'warning: '}${name}: ${problem}`);
+    for (const mistake of await likelyMistakes(value)) terminal.writeError(`warning: ${name}: ${mistake}`);
+    if (problems.length === 0) continue;
     invalid++;
     isMalformed ||= (await syntaxProblem(value, false)) !== undefined;
-    terminal.writeError(`${strict ? '' : 'warning: '}${escapeControls(value.name)}: ${problem}`);
   }
   if (strict && invalid > 0)
     throw new CommandError(

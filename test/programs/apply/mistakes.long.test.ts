@@ -38,6 +38,9 @@ it.each<[Files, string | RegExp]>([
   [{ 'documents/prod/motd': '<<<<<<< HEAD\na\n=======\nb\n>>>>>>> main\n' }, 'unresolved merge conflict at line 1'],
   [manifest('users:', '  ann: {roles: web}'), 'quorate.yaml:3: users.ann.roles: must be a list'],
   [manifest('users:', '  ann: {person: !x y}'), 'put text that starts with ! in quotes'],
+  [manifest('users:', '\xa0\xa0ann: {}'), 'quorate.yaml:3: this line has a no-break space (U+00A0)'],
+  [{ 'quorate.yaml': 'name: shop\rusers:\r  ann: {roles: web}\r' }, 'quorate.yaml:3: users.ann.roles: must be a list'],
+  [{ 'documents/prod/a.yaml': 'a: !env HOME\nb: 1\nb: 2' }, 'a.yaml:3: prod/a.yaml: this is not valid YAML'],
   [manifest('---', 'roles: {}'), 'remove the "---"'],
   [{ 'quorate.yaml': null, 'quorate.yml': 'name: shop' }, 'rename quorate.yml'],
 ])('names the cause of mistake %#', async (files, cause) => {

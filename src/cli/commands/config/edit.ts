@@ -3,20 +3,22 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import type { Command } from 'commander';
 import { contentTypeFor } from '../../../base/documents/content-type.js';
+import { withoutComments } from '../../../base/json/comments.js';
 import { platform, spawnShell } from '../../../base/system/platform.js';
-import { strangeEncoding } from '../../../base/system/text-file.js';
+import { decodeTextFile, strangeEncoding } from '../../../base/system/text-file.js';
 import { checkHasValue } from '../../../client/config/document.js';
 import type { ConfigDocument } from '../../../client/index.js';
 import { runInForeground } from '../../../programs/run/foreground.js';
 import { callCommand } from '../../../terminal/call.js';
 import { CommandError } from '../../../terminal/exit-codes.js';
 import { withoutEditorArtifacts } from '../../../terminal/files/saved-text.js';
-import { formatToCheck, syntaxProblem } from '../../../terminal/files/syntax.js';
+import { formatToCheck, likelyMistakes, syntaxProblem, type Value } from '../../../terminal/files/syntax.js';
 import { editableContent } from '../../../terminal/folder/editable-content.js';
 import { difference, diffText } from '../../../terminal/output/diff-text.js';
 import { type DocumentName, documentName } from '../../../terminal/parse.js';
 import { type Session, withClient } from '../../../terminal/session.js';
 import type { Terminal } from '../../../terminal/terminal.js';
+import { optionalRead } from '../../optional-read.js';
 import { type ConfirmOptions, Risks, yesOption } from '../../risks.js';
 import { addPublishOptions, type ChangeOptions, changeOptions } from './change-options.js';
 import { mergedText, printMergeWarnings } from './layering.js';
@@ -58,7 +60,7 @@ Examples:
         const draft = newDraft({ name, before, old: await editableContent(before, session) }, options);
         const discard = () => rmSync(path.dirname(draft.file), { recursive: true, force: true });
         try {
-          await publish(draft, await edit(draft, terminal), options, session, terminal);
+          await publish(draft, await edit(draft, session, terminal), options, session, terminal);
           discard();
         } catch (error) {
           if (changedValue(draft)) terminal.writeError(`your edits are saved in ${draft.file}`);
@@ -87,22 +89,44 @@ function changedValue({ file, old = new Uint8Array() }: Draft): Uint8Array | und
   return Buffer.compare(value, old) === 0 ? undefined : value;
 }
 
-async function edit(draft: Draft, terminal: Terminal): Promise<Uint8Array | undefined> {
+async function edit(draft: Draft, session: Session, terminal: Terminal): Promise<Uint8Array | undefined> {
   for (;;) {
     await runEditor(draft.file, terminal);
-    const value = changedValue(draft);
-    const edited = { name: draft.name.key, contentType: draft.contentType };
-    const problem =
-      value && (await syntaxProblem({ ...edited, bytes: value }, terminal.interactive && !draft.before?.secret));
-    if (!problem) return value;
-    // Only a document typed as JSON must parse. Other formats may hold templates, which parse only after substitution.
-    if (!draft.contentType || formatToCheck(edited) !== 'JSON') {
+    const bytes = changedValue(draft);
+    if (!bytes) return undefined;
+    const edited = { name: draft.name.key, contentType: draft.contentType, bytes };
+    for (const mistake of await likelyMistakes(edited)) terminal.writeError(`warning: ${mistake}`);
+    const mayQuote = terminal.interactive && !draft.before?.secret;
+    // The first comment must not hide a real mistake.
+    const problem = (await newProblem(edited, draft, mayQuote)) ?? (await syntaxProblem(edited, mayQuote));
+    if (!problem) return bytes;
+    if (!(await mustParse(edited, draft, session))) {
       terminal.writeError(`warning: ${problem}`);
-      return value;
+      return bytes;
     }
     const again = await terminal.ask(`${problem}\nEdit again? [Y/n] `, 'shown');
     if (again === undefined || /^n/i.test(again.trim())) throw new CommandError(`${problem}; nothing was changed`);
   }
+}
+
+/** Describes a syntax error, but ignores the comments of JSON whose stored version does not parse either. */
+async function newProblem(edited: Value, draft: Draft, mayQuote: boolean): Promise<string | undefined> {
+  if (formatToCheck(edited) !== 'JSON' || !(await wasMalformed(draft))) return syntaxProblem(edited, mayQuote);
+  return syntaxProblem({ ...edited, bytes: Buffer.from(withoutComments(decodeTextFile(edited.bytes).text)) }, mayQuote);
+}
+
+/** Only a document typed as JSON must parse. Other formats may hold templates, which parse only after substitution. */
+async function mustParse(edited: Value, draft: Draft, { client }: Session): Promise<boolean> {
+  if (!draft.contentType || formatToCheck(edited) !== 'JSON') return false;
+  if (!(await wasMalformed(draft))) return true;
+  return (await optionalRead(client.config.namespace(draft.name.namespace)))?.checkForm === true;
+}
+
+/** Returns true if the stored version does not parse. Its application may accept a dialect, such as JSON with comments. */
+async function wasMalformed({ name, before }: Draft): Promise<boolean> {
+  if (!before || before.layers) return false;
+  const { contentType, value: bytes } = before;
+  return (await syntaxProblem({ name: name.key, contentType, bytes }, false)) !== undefined;
 }
 
 async function runEditor(file: string, { environment, interactive }: Terminal): Promise<void> {
@@ -118,12 +142,13 @@ async function runEditor(file: string, { environment, interactive }: Terminal): 
 }
 
 async function publish(
-  { name, before, old, contentType }: Draft,
+  draft: Draft,
   value: Uint8Array | undefined,
   options: EditOptions,
   session: Session,
   terminal: Terminal,
 ): Promise<void> {
+  const { name, before, old, contentType } = draft;
   const title = `${name.namespace}/${name.key}`;
   const ifVersion = before?.version ?? 0;
   if (!value)
@@ -133,7 +158,7 @@ async function publish(
   const encodingWarning = strangeEncoding(value);
   if (encodingWarning !== undefined) terminal.writeError(`warning: the value ${encodingWarning}`);
   const risks = new Risks(session, terminal);
-  if (await syntaxProblem({ name: name.key, contentType, bytes: value }, false)) risks.note();
+  if (await newProblem({ name: name.key, contentType, bytes: value }, draft, false)) risks.note();
   if (!before) await risks.checkNamespaces([name.namespace]);
   await risks.confirm('Publish it anyway?', options);
   const comment = options.comment ?? (await session.askAboutCluster('Comment (Enter to publish, Ctrl-C to cancel): '));

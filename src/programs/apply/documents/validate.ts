@@ -6,7 +6,7 @@ import { QuorateError } from '../../../base/errors.js';
 import { keysOf } from '../../../base/formats/tree.js';
 import { limits } from '../../../base/limits.js';
 import { decodeTextFile } from '../../../base/system/text-file.js';
-import { valueProblem } from '../../../terminal/files/syntax.js';
+import { likelyMistakes, valueProblems } from '../../../terminal/files/syntax.js';
 import { namespaceOf } from '../kinds/names.js';
 import { namespaceKind } from '../kinds/namespace.js';
 import { schemaKind } from '../kinds/schema.js';
@@ -40,18 +40,21 @@ export async function validateDocuments(context: DocumentContext): Promise<void>
   problems.throwIfAny();
 }
 
-async function checkSyntax({ directory, problems }: DocumentContext, { name, desired }: DocumentChange): Promise<void> {
+async function checkSyntax(context: DocumentContext, { name, desired }: DocumentChange): Promise<void> {
+  const { directory, problems, warnings } = context;
   const declared = directory.documents.get(name);
   if (!desired?.value || !declared || declared.spec.verbatim) return;
   const { value: bytes, contentType, secret, layers } = desired;
   if (layers.length > 0 && decodeTextFile(bytes).text.trim() === '') return;
-  const problem = await valueProblem({ name, bytes, contentType }, !secret);
-  if (problem === undefined) return;
-  const location = declared.file ? { file: declared.file.path, line: lineIn(problem) } : declared.location();
-  const message = problem
-    .replace('--encoding converts it', 'save it as UTF-8')
-    .replace('--content-type', '"contentType"');
-  problems.add(location, `${name}: ${message}; the option "verbatim" would publish it as it is`);
+  const value = { name, bytes, contentType };
+  warnings.push(...(await likelyMistakes(value)).map((mistake) => `${name}: ${mistake}`));
+  for (const problem of await valueProblems(value, !secret)) {
+    const location = declared.file ? { file: declared.file.path, line: lineIn(problem) } : declared.location();
+    const message = problem
+      .replace('--encoding converts it', 'save it as UTF-8')
+      .replace('--content-type', '"contentType"');
+    problems.add(location, `${name}: ${message}; the option "verbatim" would publish it as it is`);
+  }
 }
 
 function checkDependents({ graph, directory, problems }: DocumentContext): void {
