@@ -25,8 +25,14 @@ export interface EvacuationFacts {
   readonly services: readonly string[];
 }
 
-const repair =
-  'start the sync, or fix the problem that "quorate region status" names (docs/operations/runbook.md#region-sync)';
+/** A sync that cannot reach one of its regions may seem stopped, so the link is always a suspect. */
+function repairOf({ name, isActive }: SyncFacts): string {
+  const link = `restore the network link to region ${name}`;
+  const first = isActive
+    ? `the sync is running: ${link} if it is down`
+    : `start the sync, or if it is running, ${link}`;
+  return `${first}, or fix the problem that "quorate region status" names (docs/operations/runbook.md#region-sync)`;
+}
 
 export function evacuations(syncs: readonly SyncFacts[]): Occurrence[] {
   return syncs.flatMap((sync) => {
@@ -65,8 +71,9 @@ export function failovers(syncs: readonly SyncFacts[]): Occurrence[] {
 
 /** Copies become SUSPECT when their lease expires, a minute after the sync has stopped. */
 export function unconfirmedCopies(syncs: readonly SyncFacts[], nowMs: number): Occurrence[] {
-  return syncs.flatMap(({ name, isActive, services }) =>
-    services
+  return syncs.flatMap((sync) => {
+    const { name, isActive, services } = sync;
+    return services
       .filter(({ remote, suspect }) => suspect > 0 || (isActive === false && remote > 0))
       .map((each) => {
         const { service, remote, suspect } = each;
@@ -76,18 +83,19 @@ export function unconfirmedCopies(syncs: readonly SyncFacts[], nowMs: number): O
           subject: service,
           title: `The remote instances of ${service} are no longer confirmed`,
           message: `${service} ${usesText(remote, name)}, ${confirmed}`,
-          remedy: `${repair}; if the remote instances are unreachable, remove them with "quorate region cleanup --name ${name} --services ${service}"`,
+          remedy: `${repairOf(sync)}; if the remote instances are unreachable, remove them with "quorate region cleanup --name ${name} --services ${service}"`,
         };
-      }),
-  );
+      });
+  });
 }
 
 export function stalledSyncs(syncs: readonly SyncFacts[]): Occurrence[] {
-  return syncs.flatMap(({ name, isActive, problem: reported }) => {
+  return syncs.flatMap((sync) => {
+    const { name, isActive, problem: reported } = sync;
     const problem = isActive === false ? 'no replica is active' : reported;
     const title = `The region sync ${name} ${isActive ? 'has a problem' : 'is stalled'}`;
     return problem
-      ? { subject: `sync ${name}`, title, message: `region sync ${name}: ${problem}`, remedy: repair }
+      ? { subject: `sync ${name}`, title, message: `region sync ${name}: ${problem}`, remedy: repairOf(sync) }
       : [];
   });
 }

@@ -6,7 +6,7 @@ const checkEveryMs = 1_000;
 /** It names no service, because anyone who can read the cluster status sees alarms. */
 const message =
   'local instances get traffic despite an evacuation, because no instance of the other region is known to be healthy. ' +
-  '"quorate status" names the services. Repair the sync or that region, and the evacuation resumes, or end it with "quorate region return"';
+  '"quorate status" names the services. Repair the sync, that region or the link to it, and the evacuation resumes, or end it with "quorate region return"';
 
 /** Makes the leader raise an alarm while an evacuation does not keep the traffic away. */
 export function evacuationAlarm(replica: Replica, alarms: Pick<Alarms, 'set'>): Component {
