@@ -71,7 +71,8 @@ async function examine(call: CallSettings, statusTimeoutMs: number, isStrict: bo
   const stopped = localMembers.filter(
     ({ name, clientAddress }) =>
       !members.some(
-        (view) => view.status?.name === name || (view.address === clientAddress && isOutOfConnections(view)),
+        (view) =>
+          view.status?.name === name || (view.address === clientAddress && (view.isLate || isOutOfConnections(view))),
       ),
   );
   const hostFindings = await examineHost(settings, stopped);

@@ -2,6 +2,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { type Command, Option } from 'commander';
 import type { Severity } from '../../base/conditions/condition.js';
 import { isListedIn } from '../../base/conditions/table.js';
+import { namesText } from '../../base/conditions/text.js';
 import {
   callCommand,
   callSettings,
@@ -11,7 +12,7 @@ import {
   type Servers,
   statusTimeoutOf,
 } from '../../terminal/call.js';
-import { inOrder, leaderOf, type MemberView, memberViews } from '../../terminal/connect/member-views.js';
+import { inOrder, lateAdvice, leaderOf, type MemberView, memberViews } from '../../terminal/connect/member-views.js';
 import { loggedIn } from '../../terminal/connect/one-login.js';
 import { CommandError, CommandExit } from '../../terminal/exit-codes.js';
 import { type Color, paint, paintRows } from '../../terminal/output/colors.js';
@@ -138,7 +139,18 @@ function statusLines(view: ClusterView, hash: boolean, { colours }: Terminal, co
   const cut = (line: string) => (columns === undefined ? line : fitted(line, columns).trimEnd());
   return [
     ...paintRows(statusTable(members, hash).replace(/.+/g, cut), members.map(colorOf), colours),
-    ...conditionLines(view).map(({ text, color }) => (color ? paint(cut(text), color, colours) : cut(text))),
+    ...[...lateLines(members), ...conditionLines(view)].map(({ text, color }) =>
+      color ? paint(cut(text), color, colours) : cut(text),
+    ),
+  ];
+}
+
+function lateLines(members: readonly MemberView[]): { text: string; color: Color }[] {
+  const late = members.filter(({ isLate }) => isLate).map(({ name, address }) => name ?? address);
+  if (late.length === 0) return [];
+  const verbs = late.length === 1 ? 'accepts connections, but does' : 'accept connections, but do';
+  return [
+    { text: escapeControls(`warning: ${namesText(late)} ${verbs} not answer in time; ${lateAdvice}`), color: 'yellow' },
   ];
 }
 

@@ -1,6 +1,7 @@
 import type { Command } from 'commander';
+import { QuorateError } from '../../base/errors.js';
 import { callCommand, callSettings, printResult, statusTimeoutOf } from '../../terminal/call.js';
-import { queryMembers } from '../../terminal/connect/member-views.js';
+import { lateAdvice, queryMembers } from '../../terminal/connect/member-views.js';
 import { loggedIn } from '../../terminal/connect/one-login.js';
 import { unreachable } from '../../terminal/session.js';
 import type { Terminal } from '../../terminal/terminal.js';
@@ -26,6 +27,12 @@ Examples:
       // own login.
       const member =
         asked.find(({ status }) => status?.leaderId) ?? asked.find(({ status, denial }) => status || denial);
+      const late = asked.find(({ isLate }) => isLate);
+      if (!member && late)
+        throw new QuorateError(
+          'UNREACHABLE',
+          `${late.address} accepts connections, but does not answer in time; ${lateAdvice}`,
+        );
       if (!member) throw unreachable(asked[0]?.failure ?? '', servers.endpoints);
       const url = consoleAddress(member.address, servers.tls !== undefined);
       printResult(terminal, format, { url }, () => url);

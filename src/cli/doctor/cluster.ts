@@ -2,7 +2,7 @@
 import { isStarved } from '../../base/cpu-shortage.js';
 import { packageVersion } from '../../base/package.js';
 import type { MemberStatus } from '../../client/index.js';
-import { inOrder, leaderOf, type MemberView } from '../../terminal/connect/member-views.js';
+import { inOrder, lateAdvice, leaderOf, type MemberView } from '../../terminal/connect/member-views.js';
 import { size } from '../../terminal/output/table.js';
 import { causeIn } from '../../terminal/session.js';
 import {
@@ -23,14 +23,21 @@ const idleTimeoutMs = 10_000;
 export function examineCluster(members: readonly MemberView[], requiresTls = false): Finding[] {
   const leader = leaderOf(members);
   const responding = members.flatMap(({ status }) => status ?? []);
-  const found = `${responding.length} of ${members.length} responding, leader: ${leader ?? 'none'}`;
+  const late = members.filter(({ isLate }) => isLate).length;
+  // The late members may have a leader, if they complete a majority.
+  const voters = members.filter(({ address, learner }) => address !== '' && !learner);
+  const mayHaveLeader = late > 0 && voters.filter(({ status, isLate }) => status || isLate).length > voters.length / 2;
+  const counts = `${responding.length} of ${members.length} responding${late > 0 ? ` in time, ${late} late` : ''}`;
+  const found = `${counts}, leader: ${leader ?? (mayHaveLeader ? 'unknown' : 'none')}`;
   return [
     finding(
       'members',
       'cluster',
       stateOf(false, !leader),
       found,
-      'a majority of the members must be running and able to reach each other',
+      mayHaveLeader
+        ? 'the cluster may still be serving requests: try again with a longer --timeout'
+        : 'a majority of the members must be running and able to reach each other',
     ),
     ...checkVersions(responding),
     // The alarm of a member that has stepped aside says why it does not respond.
@@ -82,6 +89,22 @@ function checkUnreachable(view: MemberView): Finding {
       'failure',
       cause,
       'close unused connections, or raise the limit (docs/operations/tuning.md)',
+    );
+  if (view.isLate)
+    return finding(
+      'ports',
+      name ?? address,
+      'failure',
+      `${address} accepts connections, but does not answer in time (${cause})`,
+      lateAdvice,
+    );
+  if (view.denial)
+    return finding(
+      'ports',
+      name ?? address,
+      'failure',
+      `${address} denies access (${cause})`,
+      'the member is running, but may not know your credentials yet: check its contact with the leader',
     );
   if (/certificate|SSL|TLS/.test(cause))
     return finding(

@@ -6,6 +6,10 @@ import type { ClusterMember, MemberStatus } from '../../client/index.js';
 import { QuorateClient } from '../../client/quorate-client.js';
 import type { Servers } from '../call.js';
 import { openConnection } from './connect.js';
+import { PortProbe } from './port-probe.js';
+
+export const lateAdvice =
+  'likely causes are a CPU quota or a busy host, a burst of TLS handshakes and logins, as after a failover, or a suspended process. "quorate doctor --timeout 30s" shows what a member is short of';
 
 /** A member and, if it responded, its status. */
 export interface MemberView {
@@ -21,6 +25,8 @@ export interface MemberView {
   readonly diskStalled?: boolean;
   /** Why the status request failed, if it did. */
   readonly failure?: string;
+  /** True if the member accepts connections, but did not respond in time or was too overloaded to. */
+  readonly isLate?: boolean;
   /** A lower bound on the member's clock skew relative to this host. Negative if its clock is behind. */
   readonly clockOffsetMs?: number | undefined;
   /** Set if the member is running but denied the status request. */
@@ -79,20 +85,28 @@ export async function queryMembers(servers: Servers, timeoutMs: number, hash: bo
     Promise.all(
       addresses.map(async (address) => {
         const sentAt = Date.now();
+        const probe = new PortProbe(address, timeoutMs);
         const asked = client.cluster.status({ endpoint: address, timeoutMs, withStateHash: hash });
-        return asked.then(
-          (status) => ({ address, name: status.name, status, clockOffsetMs: clockOffset(status, sentAt) }),
-          (error: QuorateError) => ({
-            address,
-            name: undefined,
-            status: undefined,
-            failure: error.message,
-            denial: isDenial(error.reason) ? error : undefined,
-          }),
-        );
+        return asked
+          .then(
+            (status) => ({ address, name: status.name, status, clockOffsetMs: clockOffset(status, sentAt) }),
+            (error: QuorateError) => failedView(address, error, probe),
+          )
+          .finally(() => probe.close());
       }),
     ),
   );
+}
+
+async function failedView(address: string, error: QuorateError, probe: PortProbe): Promise<MemberView> {
+  const isLate = error.reason === 'OVERLOADED' || (isTimeout(error) && (await probe.accepts));
+  const denial = isDenial(error.reason) ? error : undefined;
+  return { address, name: undefined, status: undefined, failure: error.message, denial, ...(isLate && { isLate }) };
+}
+
+/** With a long deadline, the timeout for connecting comes first. */
+function isTimeout({ reason, message }: QuorateError): boolean {
+  return reason === 'DEADLINE_EXCEEDED' || (reason === 'UNREACHABLE' && message.includes('no response'));
 }
 
 /** The member read its clock between the request and now, so only skew beyond that interval is certain. */
