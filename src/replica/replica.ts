@@ -346,6 +346,10 @@ export class MemberReplica implements Replica {
     return this.components.monitors.hasStalledDisk(member);
   }
 
+  hearsFrom(member: MemberId): boolean {
+    return this.components.monitors.hearsFrom(member);
+  }
+
   isActivePeer(peer: MemberId): boolean {
     return this.components.monitors.isActivePeer(peer);
   }

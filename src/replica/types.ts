@@ -256,6 +256,8 @@ export interface Replica {
   hasSteppedAside(member?: MemberId): boolean;
   /** Returns true while the disk of a member, by default this one, completes no writes (monitor/disk-stall.ts). */
   hasStalledDisk(member?: MemberId): boolean;
+  /** Returns true if a member is this one, or is connected and has recently sent Raft messages or reports. */
+  hearsFrom(member: MemberId): boolean;
   /** Called when this member steps aside. */
   readonly stepAsideListeners: Set<() => void>;
   load(): ReplicaLoad;

@@ -4,7 +4,13 @@ import { execFileSync } from 'node:child_process';
 import { expect, it } from 'vitest';
 import { alarms as alarmConditions } from '../../src/base/conditions/cluster.js';
 import { shellWord } from '../../src/base/text/shell-word.js';
-import { catchUpText, clusterHeading, faultToleranceText, quorumText } from '../../src/console/members/status-text.js';
+import {
+  catchUpText,
+  clusterHeading,
+  faultToleranceText,
+  quorumText,
+  slowDiskText,
+} from '../../src/console/members/status-text.js';
 import { successorOf } from '../../src/console/members/successor.js';
 import { incidentOf, isRemoved } from '../../src/console/services/incident.js';
 import { attentionOf, callersText, serviceText, ticksOf, troubleText } from '../../src/console/services/states.js';
@@ -174,4 +180,18 @@ it('names a stalled disk, and does not count on its member', () => {
   ]);
   const two = { ...one, hasQuorum: false, members: [member(1), stalled(2), stalled(3)] };
   expect(quorumText(two)).toBe('n2 and n3 cannot write to disk, which leaves 1 of 3 voters, and a quorum is 2.');
+});
+
+it("does not take a starved member's late syncs for a slow disk", () => {
+  const withReport = (id: number, report: Partial<Member['report']>) => ({
+    ...member(id),
+    report: report as Member['report'],
+  });
+  const textOf = (report: Partial<Member['report']>) => {
+    const late = withReport(1, { syncMs: 262, ...report });
+    return slowDiskText(late, { ...clusterOf(['upToDate']), members: [late, withReport(2, { syncMs: 2 })] });
+  };
+  expect(textOf({})).toContain('Its disk takes');
+  expect(textOf({ cpuStarved: true, recentSyncMs: 1 })).toBe('');
+  expect(textOf({ cpuStarved: true, recentSyncMs: 200 })).toContain('Its disk takes');
 });

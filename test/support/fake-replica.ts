@@ -135,6 +135,7 @@ export class FakeReplica implements Replica {
   readonly stepAsideListeners = new Set<() => void>();
   hasStalledDisk = (_member?: MemberId): boolean => false;
   hasSteppedAside = (_member?: MemberId): boolean => false;
+  hearsFrom = (member: MemberId): boolean => member === this.memberId;
   leaderContactAgeMs = 0;
   /** The chunks of this member's Raft snapshot. */
   snapshotChunks: readonly Uint8Array[] = [Buffer.from('first '), Buffer.from('second')];

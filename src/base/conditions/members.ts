@@ -16,6 +16,7 @@ export interface MemberReportFacts {
   readonly recovering?: boolean | undefined;
   readonly steppedAside?: boolean | undefined;
   readonly diskStalled?: boolean | undefined;
+  readonly cpuStarved?: boolean | undefined;
   readonly appliedIndex?: number;
   readonly knownLevel?: number;
   readonly dataBytes?: number;
@@ -48,7 +49,14 @@ export function membersNotVoting({ members }: Members): Occurrence[] {
 
 export function membersBehind({ members }: Members): Occurrence[] {
   const behind = members.filter((each) => each.state === 'behind' && !isNotVoting(each));
-  return behind.map((each) => ofMember(each, 'if it does not catch up, check its disk and its network'));
+  return behind.map((each) =>
+    ofMember(
+      each,
+      each.report?.cpuStarved
+        ? 'it is short of CPU time: raise its CPU limit, or move other work off its host'
+        : 'if it does not catch up, check its disk and its network',
+    ),
+  );
 }
 
 function isNotVoting({ state, report }: MemberFacts): boolean {

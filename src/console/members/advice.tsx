@@ -96,6 +96,12 @@ function Behind({ member, cluster }: Props) {
           {member.report?.recovering && ' It does not vote until it has recovered.'}
         </p>
       </Step>
+      {member.report?.cpuStarved && (
+        <Step title="Give it more CPU time">
+          <p>{member.name} often waits for a CPU. This command shows whether the cause is its quota or its host:</p>
+          <Command words={['quorate', 'doctor', '--timeout', '30s']} />
+        </Step>
+      )}
       <Step title="If it stays behind, check its disk">
         <p>
           {slowDiskText(member, cluster)} Another process may be writing to the disk, or the disk may be failing. On{' '}

@@ -87,8 +87,8 @@ function Notices({ cluster }: { cluster: Cluster }) {
       ))}
       {cluster.members.some(({ state }) => state === 'unknown') && (
         <Notice>
-          Metrics for the other members appear once all members run this version and{' '}
-          <code>quorate cluster upgrade</code> has raised the feature level.
+          Some members have not reported their metrics. Either they are too busy, or not all members run this version
+          and <code>quorate cluster upgrade</code> has yet to raise the feature level.
         </Notice>
       )}
     </>

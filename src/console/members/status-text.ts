@@ -75,10 +75,19 @@ export function connectionText({ connection, peerAddress }: Member, { servedBy }
 /** Sync latency below this is harmless, even if the other members are much faster. */
 const noticeableSyncMs = 50;
 
+/** A starved member notices late that a sync has completed, so its percentile says little about its disk. */
+function diskSyncMs({ report }: Member): number | undefined {
+  return report?.cpuStarved ? report.recentSyncMs : report?.syncMs;
+}
+
+export function starvationText({ report }: Member): string {
+  return report?.cpuStarved ? 'It is short of CPU time.' : '';
+}
+
 /** Returns a warning if the member's disk is much slower than all others, or an empty string. */
 export function slowDiskText(member: Member, { members }: Cluster): string {
-  const own = member.report?.syncMs ?? 0;
-  const others = members.flatMap((other) => (other.id === member.id ? [] : (other.report?.syncMs ?? [])));
+  const own = diskSyncMs(member) ?? 0;
+  const others = members.flatMap((other) => (other.id === member.id ? [] : (diskSyncMs(other) ?? [])));
   const slowest = Math.max(...others);
   if (others.length === 0 || own < noticeableSyncMs || own < 5 * slowest) return '';
   return `Its disk takes ${duration(own)} to sync; the others take ${duration(slowest)}.`;

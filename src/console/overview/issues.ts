@@ -21,6 +21,7 @@ import {
   memberName,
   quorumText,
   slowDiskText,
+  starvationText,
 } from '../members/status-text.js';
 import { approvalBlocker, needsApproval } from '../proposals/reviewing.js';
 import { incidentOf } from '../services/incident.js';
@@ -163,7 +164,13 @@ function ofMember({ subject }: ClusterCondition, known: Cluster): Placement {
   const text =
     member.state === 'silent'
       ? `${connectionText(member, known)} ${member.learner ? 'It does not vote.' : faultToleranceText(known)}`
-      : `${slowDiskText(member, known)} ${catchUpText(member, traffic.value.at(-1)?.gains.get(member.id))}`;
+      : [
+          starvationText(member),
+          slowDiskText(member, known),
+          catchUpText(member, traffic.value.at(-1)?.gains.get(member.id)),
+        ]
+          .filter(Boolean)
+          .join(' ');
   return text.trim() ? { ...place, text } : place;
 }
 

@@ -114,6 +114,16 @@ export class Monitors {
     return this.reports.conditionOf(member)?.isStalled === true;
   }
 
+  /** Reports alone do not suffice: a starved member sends them late, and older versions send none. */
+  hearsFrom(member: MemberId): boolean {
+    if (!this.deps.reaches(member)) return false;
+    if (this.reports.conditionOf(member)) return true;
+    const { raft } = this.deps.consensus;
+    const { leader, leaderSilenceTicks } = raft.status();
+    if (member === leader) return leaderSilenceTicks < this.options.electionTicks;
+    return raft.followers().some(({ id }) => id === member);
+  }
+
   /**
    * Returns true if a peer is connected and reports that it is current and can write, so that work may be left to it.
    * A connection alone does not show that, because the peer may be catching up, or cut off from the leader.

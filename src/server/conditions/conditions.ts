@@ -28,13 +28,16 @@ export class Conditions {
     if (this.calls.replica.isEmpty) throw emptyMemberError();
     // The index takes memory, so a cluster without a region sync does not load it for this.
     const needsIndex = call.machine.servicesAcrossRegions().length > 0;
-    const [{ cluster, credentials }] = await Promise.all([this.survey.read(), needsIndex && this.index.current()]);
+    const [{ cluster, isLed, credentials }] = await Promise.all([
+      this.survey.read(),
+      needsIndex && this.index.current(),
+    ]);
     const { caller, permissions, machine } = call;
     const { tokens, clientCertificates } = credentialFacts(this.calls, credentials);
     const { user, token } = machine.auth.holderOf(caller.principal) ?? {};
     const isOwn = (each: TokenFacts) => each.user === user?.name && (!token || token.name === each.name);
     const facts: Facts = {
-      cluster,
+      cluster: { ...cluster, hasQuorum: isLed },
       tokens: tokens.filter((each) => permissions.isAdmin || isOwn(each)),
       clientCertificates: clientCertificates.filter(({ name }) => permissions.isAdmin || name === user?.name),
       ...changeFacts(machine, permissions),

@@ -1,12 +1,15 @@
 import type { SeenCredentials } from '../../base/conditions/credentials.js';
+import type { MemberId } from '../../base/ids.js';
 import type { MemberInfo, Replica } from '../../replica/types.js';
 import type { Cluster, Member, MemberReport } from '../../wire/http/cluster.js';
-import { memberName } from './local-status.js';
+import { localAlarms, memberName } from './local-status.js';
 import { PeerQuerier } from './peer-querier.js';
 import type { PeerQueryResults } from './queries.js';
 
 export interface Survey {
   readonly cluster: Cluster;
+  /** True if a majority works with a leader. Unlike `cluster.hasQuorum`, this member need not be part of it. */
+  readonly isLed: boolean;
   readonly credentials: readonly SeenCredentials[];
   /** Tags that change whenever a subscriber on any member connects, disconnects or makes progress. */
   readonly subscribersTags: PeerQueryResults['status']['subscribersTags'];
@@ -56,12 +59,11 @@ export class ClusterSurvey {
       const report = byMember.get(member.name)?.report;
       return report
         ? this.responsiveMember(member, { ...report, atMs }, committed)
-        : this.unreachableMember(member, atMs);
+        : this.unresponsiveMember(member, atMs);
     });
     this.before = members.sort((a, b) => (a.name < b.name ? -1 : 1));
-    const alarms = new Map(
-      responses.flatMap((each) => each.alarms).map((each) => [`${each.kind} ${each.member} ${each.message}`, each]),
-    );
+    const reported = [...responses.flatMap((each) => each.alarms), ...localAlarms(replica)];
+    const alarms = new Map(reported.map((each) => [`${each.kind} ${each.member} ${each.message}`, each]));
     const { revision, compactedRevision } = replica.machine;
     const cluster = {
       name: this.name,
@@ -77,6 +79,7 @@ export class ClusterSurvey {
     const tagOf = (kind: keyof Survey['subscribersTags']) => responses.map((each) => each.subscribersTags[kind]).join();
     return {
       cluster,
+      isLed: cluster.hasQuorum || hasLedMajority(members, cluster.majority),
       credentials: responses.flatMap((each) => each.credentials ?? []),
       subscribersTags: { services: tagOf('services'), documents: tagOf('documents') },
     };
@@ -95,12 +98,14 @@ export class ClusterSurvey {
     };
   }
 
-  private unreachableMember(member: MemberInfo, atMs: number): Member {
+  private unresponsiveMember(member: MemberInfo, atMs: number): Member {
     const { peerQueries } = this.replica;
     const { connection, lostAtMs } = peerQueries.linkTo(member.id);
     const known = { ...identityOf(member), behind: 0, connection };
     if (connection === 'open' && !peerQueries.isSupported) return { ...known, state: 'unknown' };
     const before = this.before.find(({ id }) => id === member.id);
+    // On a starved host, a query can time out while Raft works. Even this member's own can.
+    if (this.replica.hearsFrom(member.id)) return { ...known, state: 'unknown', report: before?.report };
     return {
       ...known,
       state: 'silent',
@@ -135,16 +140,32 @@ function isVoting(report: MemberReport | undefined): boolean {
   return !report?.recovering && !report?.steppedAside && !report?.diskStalled;
 }
 
+function hasLedMajority(members: readonly Member[], majority: number): boolean {
+  const reports = members.flatMap(({ learner, state, report }) =>
+    !learner && (state === 'upToDate' || state === 'behind') && report && isVoting(report) ? report : [],
+  );
+  const agreeing = (term: number) => reports.filter((each) => each.term === term && each.role !== 'candidate');
+  return reports.some(({ role, term }) => role === 'leader' && agreeing(term).length >= majority);
+}
+
 function quorumOf(members: readonly Member[], replica: Replica) {
   const status = replica.status();
   const voters = members.filter(({ learner }) => !learner);
   const majority = Math.floor(voters.length / 2) + 1;
-  const spare = voters.filter(({ state, report }) => state !== 'silent' && isVoting(report)).length - majority;
+  const up = voters.filter(({ state }) => state !== 'silent');
+  // The report of a member that was late is old or missing, so the replica's knowledge counts too.
+  const isStalled = ({ id, state, report }: Member) =>
+    state === 'unknown' ? replica.hasStalledDisk(id as MemberId) : report?.diskStalled;
+  const votes = (each: Member) =>
+    each.state === 'unknown'
+      ? !each.report?.recovering && !isStalled(each) && !replica.hasSteppedAside(each.id as MemberId)
+      : isVoting(each.report);
+  const spare = up.filter(votes).length - majority;
   const leader = members.find(({ id, state }) => id === status.leader && state !== 'silent');
   // On the leader, also count the responding voters, because a leader takes an election timeout to notice that it has
   // lost quorum. A follower trusts its leader, which may reach more members than the follower does. But a
   // leader also stays in place without a quorum if the missing voters have stalled disks.
-  const hasStall = voters.some(({ state, report }) => state !== 'silent' && report?.diskStalled);
+  const hasStall = up.some(isStalled);
   const hasQuorum = leader !== undefined && (spare >= 0 || (status.role !== 'leader' && !hasStall));
   return { leader: leader?.name, hasQuorum, voters: voters.length, majority, canLose: Math.max(0, spare) };
 }

@@ -1,4 +1,5 @@
 import { Histogram } from '../../base/collections/histogram.js';
+import { isStarved } from '../../base/cpu-shortage.js';
 import type { MemberId } from '../../base/ids.js';
 import { KNOWN_LEVEL } from '../../base/levels.js';
 import type { Member } from '../call/access.js';
@@ -37,7 +38,7 @@ export class LocalStatus {
     const { machine, hub } = replica;
     const { role, term, commitIndex } = replica.status();
     const { keys, leases } = machine.status();
-    const { writesApplied, shedCalls, stages } = replica.load();
+    const { writesApplied, shedCalls, stages, recentSyncMs, cpu } = replica.load();
     const { reads: refusedReads, ...refusedWrites } = shedCalls;
     return {
       role: role === 'preCandidate' ? 'candidate' : role,
@@ -51,7 +52,9 @@ export class LocalStatus {
       diskBytes,
       diskFreeBytes: replica.disk?.freeBytes,
       memoryBytes: process.memoryUsage.rss(),
-      syncMs: this.recentSyncMs(stages.sync.bucketCounts),
+      syncMs: this.syncP99Ms(stages.sync.bucketCounts),
+      recentSyncMs,
+      ...(cpu && isStarved(cpu) && { cpuStarved: true }),
       keys,
       leases,
       watchers: hub.size,
@@ -62,7 +65,7 @@ export class LocalStatus {
   }
 
   /** Returns the recent p99 fsync latency, or the last known value if there were no recent fsyncs. */
-  private recentSyncMs(buckets: readonly number[]): number | undefined {
+  private syncP99Ms(buckets: readonly number[]): number | undefined {
     const atMs = performance.now();
     if (atMs - this.window.atMs > syncWindowMs) this.window = { atMs, begin: buckets, before: this.window.begin };
     let total = 0;

@@ -36,6 +36,8 @@ export const MemberReport = z
     memoryBytes: count.describe('Memory used by the process.'),
     dataBytes: count.describe('Data size that counts against the memory quota.'),
     syncMs: z.number().optional().describe('The 99th percentile of recent disk sync times.'),
+    recentSyncMs: z.number().optional().describe("The disk's own time for a recent sync, without the member's delays."),
+    cpuStarved: z.boolean().optional().describe('The member is short of CPU time.'),
     certificateEndMs: time.optional().describe("When the member's certificate expires. Absent without TLS."),
     caEndMs: time.optional().describe('When its CA expires.'),
     keys: count,
@@ -58,7 +60,9 @@ export const Member = z
     readReplica: z.boolean().optional().describe('True for a learner that shares the clients and the health checks.'),
     state: z
       .enum(['upToDate', 'behind', 'silent', 'unknown'])
-      .describe('`unknown`: the member is connected, but cannot be queried until `quorate cluster upgrade`.'),
+      .describe(
+        '`unknown`: the member is connected, but was too busy to respond in time, or cannot be queried until `quorate cluster upgrade`.',
+      ),
     behind: count.describe('Committed entries that the member has not applied yet. 0 unless its state is `behind`.'),
     connection: z
       .enum(['open', 'refused', 'none'])
