@@ -199,6 +199,7 @@ test("run the runbook's commands", async () => {
       ['Alarm `masterkey`', /master key/i],
       ['Members are down', /leader/],
       ['Overload', /^api /m],
+      ['CPU starvation', /waits for a CPU/],
       ['Slow disk', /leader/],
       ['Tenant quota', /prod/],
       ['Release problems', /limits\.json/],
@@ -209,7 +210,9 @@ test("run the runbook's commands", async () => {
     ] as const) {
       const commands = commandsOf(runbook, heading).replace(/\b[A-Z]{2,}\b/g, (name) => values[name] ?? name);
       // `doctor` may report the failing webhook, and a deletion needs a confirmation.
-      const typed = site.type(commands.replace('quorate doctor', '$& || [ $? = 4 ]').replace('--prefix', '$& --yes'));
+      const typed = site.type(
+        commands.replace(/quorate doctor( --timeout \w+)?/, '$& || [ $? = 4 ]').replace('--prefix', '$& --yes'),
+      );
       await expect.soft(typed, heading).resolves.toMatch(output);
     }
   });
