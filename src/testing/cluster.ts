@@ -1,6 +1,7 @@
 /** The cluster of `quorate/testing` and `quorate up --temp`. */
 import path from 'node:path';
 import { heapPerMember } from '../base/system/memory.js';
+import { platform } from '../base/system/platform.js';
 import { removeDirectory, temporaryDirectory } from './cleanup.js';
 import {
   type Listener,
@@ -11,7 +12,7 @@ import {
   settingsFileIn,
   writeSettingsFile,
 } from './layout.js';
-import { memberCommandLine } from './member-process.js';
+import { type MemberProcess, memberCommandLine } from './member-process.js';
 import { MemberProcesses } from './member-processes.js';
 import { until } from './until.js';
 
@@ -36,6 +37,7 @@ export function startCluster(options: ClusterOptions = {}): Promise<TemporaryClu
 
 export class TemporaryCluster {
   private readonly processes = new MemberProcesses();
+  private readonly paused = new WeakSet<MemberProcess>();
   private disposal: Promise<void> | undefined;
 
   private constructor(
@@ -76,12 +78,15 @@ export class TemporaryCluster {
     return this.processes.output(name);
   }
 
-  /** Waits until all running members agree on a leader, and returns its name. Rejects if no majority is running. */
+  /**
+   * Waits until all running members agree on a leader, and returns its name. Rejects if no majority is running. Paused
+   * members do not count as running.
+   */
   leader(): Promise<string> {
     return this.agreedLeader([]);
   }
 
-  /** Kills a member with SIGKILL, and waits for it to exit. Its data is kept. */
+  /** Kills a member with SIGKILL, even if it is paused, and waits for it to exit. Its data is kept. */
   async kill(name: string): Promise<void> {
     const member = this.processes.get(name);
     member.signal('SIGKILL');
@@ -96,6 +101,30 @@ export class TemporaryCluster {
   }
 
   /**
+   * Freezes a member with SIGSTOP. Its connections stay open, but it responds to nothing, like a host that hangs.
+   * Rejects on Windows.
+   */
+  async pause(name: string): Promise<void> {
+    const member = this.pausable(name, 'pause');
+    member.signal('SIGSTOP');
+    this.paused.add(member);
+  }
+
+  /** Pauses the leader and returns its name, without waiting for the election. */
+  async pauseLeader(): Promise<string> {
+    const leader = await this.leader();
+    await this.pause(leader);
+    return leader;
+  }
+
+  /** Lets a paused member continue, without waiting for it to catch up. Has no effect on one that is not paused. */
+  async resume(name: string): Promise<void> {
+    const member = this.pausable(name, 'resume');
+    member.signal('SIGCONT');
+    this.paused.delete(member);
+  }
+
+  /**
    * Starts a member again with its data and addresses, after killing it if necessary. Resolves when it serves requests
    * or, if no majority is running, when its ports are open.
    */
@@ -104,9 +133,9 @@ export class TemporaryCluster {
     await this.boot([name]);
   }
 
-  /** Resolves when the members that are running now have all exited. */
+  /** Resolves when the members that are running or paused now have all exited. */
   async exited(): Promise<void> {
-    await Promise.all(this.running.map((name) => this.processes.get(name).exited));
+    await Promise.all(this.alive.map((name) => this.processes.get(name).exited));
   }
 
   /** Kills all members and removes the directory. It is safe to call this more than once. */
@@ -122,12 +151,24 @@ export class TemporaryCluster {
     return this.dispose();
   }
 
-  private get running(): string[] {
+  private get alive(): string[] {
     return this.processes.names.filter((name) => this.processes.isRunning(name));
+  }
+
+  private get running(): string[] {
+    return this.alive.filter((name) => !this.paused.has(this.processes.get(name)));
   }
 
   private get hasMajority(): boolean {
     return this.running.length > this.members.length / 2;
+  }
+
+  private pausable(name: string, verb: 'pause' | 'resume'): MemberProcess {
+    const member = this.processes.get(name);
+    if (!platform.hasSignals)
+      throw new Error(`cannot ${verb} ${name}, because Windows has no SIGSTOP; use kill(), or run the test in WSL 2`);
+    if (!member.alive) throw new Error(`cannot ${verb} ${name}, because it is not running; call restart() first`);
+    return member;
   }
 
   private async boot(names: readonly string[]): Promise<void> {
@@ -149,8 +190,11 @@ export class TemporaryCluster {
     return until('all running members agree on a leader', async () => {
       await this.assertRunning(starting);
       const { running } = this;
-      if (!this.hasMajority)
-        throw new Error(`there is no leader, because ${running.length} of ${this.members.length} members are running`);
+      if (!this.hasMajority) {
+        const paused = this.alive.filter((name) => !running.includes(name)).join(', ');
+        const count = `${running.length} of ${this.members.length} members are running`;
+        throw new Error(`there is no leader, because ${count}${paused && ` (paused: ${paused})`}`);
+      }
       const leaders = new Set(running.map((name) => this.processes.get(name).poll()?.leader));
       return leaders.size === 1 && running.find((name) => leaders.has(name));
     });

@@ -5,7 +5,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { connect } from '../../src/client/index.js';
 import { type ClusterOptions, startCluster } from '../../src/testing/index.js';
 import { alive } from '../cli/up/up-process.js';
-import { collect, launch, stop } from '../compat/processes.js';
+import { collect, launch, runOrThrow, stop } from '../compat/processes.js';
 import { until } from '../support/until.js';
 
 async function start(options: ClusterOptions) {
@@ -38,6 +38,56 @@ test('a cluster fails over, restarts with its data, and is disposed', async () =
   expect(cluster.members.filter(({ name }) => alive(cluster.pid(name)))).toEqual([]);
   expect(existsSync(cluster.directory)).toBe(false);
   await expect(cluster.restart('n1')).rejects.toThrow('disposed');
+});
+
+test('a paused leader is silent, is replaced, and follows its successor when it resumes', async () => {
+  const { cluster, quorate } = await start({
+    members: 3,
+    settings: { raft: { heartbeat: '100ms', election: '500ms' } },
+  });
+  const first = await cluster.pauseLeader();
+  const pid = cluster.pid(first);
+  let hasResponded = false;
+  const address = cluster.members.find(({ name }) => name === first)?.client;
+  const request = fetch(`http://${address}/version`).finally(() => {
+    hasResponded = true;
+  });
+  expect(await cluster.leader()).not.toBe(first);
+  await quorate.config.put('prod/a', 'meanwhile');
+  expect(hasResponded).toBe(false);
+
+  const second = await cluster.pauseLeader();
+  await expect(cluster.leader()).rejects.toThrow(/1 of 3 members are running \(paused: n\d, n\d\)/);
+  await cluster.resume(first);
+  expect((await request).status).toBe(200);
+  expect(await cluster.leader()).not.toBe(second);
+  expect(cluster.pid(first)).toBe(pid);
+
+  await cluster.kill(second);
+  await expect(cluster.pause(second)).rejects.toThrow(`cannot pause ${second}, because it is not running`);
+  await expect(cluster.resume(second)).rejects.toThrow(`cannot resume ${second}, because it is not running`);
+  await expect(cluster.pause('n9')).rejects.toThrow('the members are n1, n2, n3');
+  // Both members that are left must count as running again.
+  await cluster.pause(first);
+  await cluster.restart(first);
+  await cluster.leader();
+  expect((await quorate.config.get('prod/a'))?.text()).toBe('meanwhile');
+
+  await cluster.pauseLeader();
+  await cluster.dispose();
+  expect(cluster.members.filter(({ name }) => alive(cluster.pid(name)))).toEqual([]);
+});
+
+test('pausing is rejected on Windows, and the member keeps running', async () => {
+  const windows = new URL('../support/emulated-platform.mjs?win32', import.meta.url).href;
+  const script = `import { startCluster } from 'quorate/testing';
+    const cluster = await startCluster();
+    await cluster.pauseLeader().catch((error) => console.log(error.message));
+    console.log(await cluster.leader());
+    process.exit();`;
+  expect(await runOrThrow([process.execPath, '--import', windows, '--input-type=module', '-e', script])).toBe(
+    'cannot pause n1, because Windows has no SIGSTOP; use kill(), or run the test in WSL 2\nn1\n',
+  );
 });
 
 test('the additional listeners are open', async () => {
