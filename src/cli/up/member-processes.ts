@@ -4,6 +4,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { ExitCode } from '../../base/errors.js';
 import { heapPerMember } from '../../base/system/memory.js';
 import type { ReadyResponse } from '../../base/system/parent-channel.js';
+import { platform } from '../../base/system/platform.js';
 import type { Settings } from '../../member/settings/settings.js';
 import type { Terminal } from '../../terminal/terminal.js';
 import { type Exit, MemberProcess, memberCommandLine } from '../../testing/member-process.js';
@@ -70,7 +71,11 @@ export class MemberProcesses {
   /** Sends SIGTERM to all members, then SIGKILL to any that are still running after `graceMs`. */
   async stop(graceMs: number): Promise<void> {
     this.stopping = true;
-    for (const member of this.members) member.signal('SIGTERM');
+    for (const member of this.members) {
+      member.signal('SIGTERM');
+      // A paused process handles no signal.
+      if (platform.hasSignals) member.signal('SIGCONT');
+    }
     const gone = Promise.all(this.members.map((member) => member.exited));
     const graceTimer = new AbortController();
     await Promise.race([gone, pause(graceMs, undefined, { signal: graceTimer.signal }).catch(() => undefined)]);

@@ -62,6 +62,14 @@ describe('quorate up', () => {
     await until('the member has stopped too', () => !ids.some(alive));
   });
 
+  it('stops a paused member gracefully', async () => {
+    const running = up((await prepare(1)).settingsPath);
+    await running.ready();
+    for (const id of running.members.values()) process.kill(id, 'SIGSTOP');
+    expect(await running.signal('SIGTERM')).toBe(0);
+    expect(running.stdout).toContain('"msg":"stopped"');
+  });
+
   it.each(['client', 'peer'] as const)('reports which %s port is in use and exits with 69', async (portKind) => {
     const cluster = await prepare(3);
     const address = cluster.members[1]?.[portKind] ?? '';
