@@ -4,7 +4,7 @@ import { healthReasonText } from '../../base/registry/health-reason.js';
 import { exclusionTexts, formatShare, type TrafficPlan } from '../../base/registry/traffic.js';
 import { formatAddress } from '../../base/settings/address.js';
 import { type Instance, isUsable } from '../../client/registry/instance.js';
-import { table } from './table.js';
+import { table, time } from './table.js';
 
 export function instanceTable(instances: readonly Instance[], plan: TrafficPlan<Instance>): string {
   const hasOrigins = instances.some(({ origin }) => origin);
@@ -34,7 +34,9 @@ export function instanceTable(instances: readonly Instance[], plan: TrafficPlan<
       metadata(instance),
       ...ifOrigins(instance.origin ? `${instance.origin.kind}/${instance.origin.name}` : ''),
       formatShare(plan.of(instance).share),
-      [unhealthyReason(instance), shareReason(instance, plan)].filter(Boolean).join('; '),
+      [unhealthyReason(instance, time(instance.healthChangedAtMs)), shareReason(instance, plan)]
+        .filter(Boolean)
+        .join('; '),
     ]),
     ['METADATA', 'WEIGHT'],
   );
@@ -56,10 +58,19 @@ function metadata(instance: Instance): string {
     .join(',');
 }
 
-/** Returns the recorded reasons why an instance is not UP and PASSING, or an empty string if there are none. */
-export function unhealthyReason({ status, statusReason, mark: override, health, healthReason }: Instance): string {
+/**
+ * Returns the recorded reasons why an instance is not UP and PASSING, or an empty string if there are none.
+ * @param since see healthReasonText()
+ */
+export function unhealthyReason(
+  { status, statusReason, mark: override, health, healthReason }: Instance,
+  since = '',
+): string {
   const statusText =
     override?.status === status ? `${override.reason} (set by ${override.operator})`.trimStart() : statusReason;
-  const reasons = [status === 'UP' ? '' : statusText, health === 'PASSING' ? '' : healthReasonText(healthReason)];
+  const reasons = [
+    status === 'UP' ? '' : statusText,
+    health === 'PASSING' ? '' : healthReasonText(healthReason, since),
+  ];
   return reasons.filter((reason) => reason !== '').join('; ');
 }
