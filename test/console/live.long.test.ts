@@ -66,6 +66,14 @@ describeInBrowser('the console stays up to date', (visit) => {
     await register('meanwhile');
     await expectAccessible(page);
 
+    const overview = await visitor.open(`http://${cluster.member(survivor).client}/`);
+    await overview.setViewportSize({ width: 1360, height: 900 });
+    const card = overview.locator('.scroll:has(.members)');
+    await sees(card, /unreachable, \d+ (s|min)/);
+    await card.locator('time').evaluate((time) => time.replaceChildren('15 min'));
+    expect(await card.evaluate((node) => node.scrollWidth - node.clientWidth)).toBe(0);
+    await overview.close();
+
     await cluster.kill(third);
     await sees(orphan, 'Disconnected');
     await sees(orphan.getByRole('alert'), `No response from ${leader} since`);
