@@ -10,8 +10,17 @@ export function say(text: string): void {
 /** Cleanup functions that run in reverse order, however the demo ends. */
 export const cleanUps: (() => Promise<void>)[] = [];
 
-export async function cleanUp(): Promise<void> {
-  for (const undo of cleanUps.splice(0).reverse()) await undo().catch((error: Error) => console.error(error.message));
+let cleaning = Promise.resolve();
+
+/** Also waits for an earlier call, because cleaning up after a signal makes the running story fail and call this again. */
+export function cleanUp(): Promise<void> {
+  cleaning = cleaning.then(async () => {
+    while (cleanUps.length > 0)
+      await cleanUps
+        .pop()?.()
+        .catch((error: Error) => console.error(error.message));
+  });
+  return cleaning;
 }
 
 export async function withTimeout<T>(what: string, promise: Promise<T>): Promise<T> {

@@ -17,6 +17,7 @@ else if (task === undefined) {
   process.exitCode = 2;
 } else {
   process.env.PATH = [goDirectory, process.env.PATH, ...programDirectories].join(path.delimiter);
+  await import('./npm-script.mjs');
   const onlyPrints = options.some((option) => ['--help', '-h', '--list'].includes(option));
   if (group !== 'example' && !task.isRunner && !onlyPrints) await takeLock(`${group} ${name}`);
   const commands = task.isRunner ? [...task.commands] : [['node', 'tools/build.mjs'], ...task.commands];

@@ -241,6 +241,31 @@ describe.skipIf(noTerminals)('closing the terminal', () => {
     expect(read('ended')).toBe('0');
   });
 
+  // Node.js 20 aborts if it cannot restore the settings of a terminal, here that of standard input, when it exits.
+  it.each(['up', memberLine.join(' ')])('ends "%s" with exit code 0 if its output is redirected', async (line) => {
+    const name = line.split(' ')[0];
+    const command = `${process.execPath} ${main} ${line} > ${name}.log 2>&1`;
+    // The outer shell leads the session, so its death sends SIGHUP to the job. The inner one stays for the exit code.
+    const close = inTerminal(`(trap : HUP; ${command}; echo $? > ${name}.code); true`);
+    await until('the member is up', () => read(`${name}.log`).includes('member is up'));
+    close();
+    await until('it has ended', () => read(`${name}.code`) !== '');
+    expect(read(`${name}.code`), read(`${name}.log`)).toBe('0\n');
+  });
+
+  it.each([
+    { job: '; true', isTerminal: true },
+    { job: '& wait', isTerminal: false },
+  ])('"run … $job" passes the terminal to its program: $isTerminal', async ({ job, isTerminal }) => {
+    const log = `input-${isTerminal}.log`;
+    const run = `${process.execPath} ${main} run --service web --port auto --address 127.0.0.1`;
+    await writeFile(file('input.sh'), 'test -t 0 && echo input: true || echo input: false');
+    const close = inTerminal(`set -m; ${run} -- sh input.sh > ${log} 2>&1 ${job}`);
+    await until('the program has run', () => read(log).includes('input: '));
+    close();
+    expect(read(log)).toContain(`input: ${isTerminal}`);
+  });
+
   it('does not affect a member started with nohup, and neither does SIGHUP', async () => {
     const close = inTerminal(`nohup ${member} > kept & echo $! > pid; sleep 1000`);
     await until('the member is up', () => read('kept').includes('member is up'));

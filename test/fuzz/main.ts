@@ -4,6 +4,7 @@ import { mkdtemp, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { Command, InvalidArgumentError } from 'commander';
+import { handleTerminationSignals } from '../../src/base/system/termination-signals.js';
 import { shellWord } from '../../src/base/text/shell-word.js';
 import { operations } from './cases.js';
 import { abridged } from './failure.js';
@@ -28,7 +29,7 @@ const chosen = operations.filter(({ name }) => name.includes(only ?? ''));
 if (chosen.length === 0) program.error(`no operation has "${only}" in its name`);
 
 const interrupt = new AbortController();
-for (const name of ['SIGINT', 'SIGTERM']) process.on(name, () => interrupt.abort());
+handleTerminationSignals({ end: () => interrupt.abort() });
 const { signal } = interrupt;
 
 let completed = 0;

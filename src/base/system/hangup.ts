@@ -1,9 +1,10 @@
-/** Classifies a SIGHUP, which can come from a closing terminal or be sent explicitly. */
+/** Deals with a closing terminal, and tells its SIGHUP from one that was sent explicitly. */
 
 import { closeSync, openSync } from 'node:fs';
 import { setTimeout as pause } from 'node:timers/promises';
 import { isatty } from 'node:tty';
 import { platform } from './platform.js';
+import { isInBackground } from './process-tree.js';
 
 /**
  * - `left`: the terminal closed, and the process should exit with it.
@@ -15,11 +16,13 @@ export type Hangup = 'left' | 'kept' | 'sent';
 /** An exiting shell may send SIGHUP shortly before its terminal closes. */
 const terminalCloseDelayMs = 500;
 
+const terminalDescriptors = [0, 1, 2].filter((fd) => isatty(fd));
+
 /**
  * Node.js resets the ignored SIGHUP that nohup sets up. The only remaining sign of nohup is that stdout and stderr are
  * not terminals. On Linux, nohup also redirects stdin.
  */
-const attachedToTerminal = (platform.nohupRedirectsStdin ? [0, 1, 2] : [1, 2]).some((fd) => isatty(fd));
+const attachedToTerminal = terminalDescriptors.some((fd) => fd > 0 || platform.nohupRedirectsStdin);
 const hadTerminal = hasTerminal();
 
 /** Classifies the SIGHUP that was just received. */
@@ -30,6 +33,31 @@ export async function classifyHangup(): Promise<Hangup> {
   if (hasTerminal()) await pause(terminalCloseDelayMs);
   if (hasTerminal()) return 'sent';
   return attachedToTerminal ? 'left' : 'kept';
+}
+
+/**
+ * Call this on exit. Node.js then restores the settings of its terminal, and version 20 aborts with an assertion in
+ * ResetStdio if the terminal has closed. It skips a descriptor that refers to another file by then.
+ */
+export function releaseClosedTerminal(): void {
+  if (!platform.hasSignals) return;
+  for (const fd of terminalDescriptors.filter((each) => !isatty(each))) {
+    try {
+      closeSync(fd);
+      // This takes the lowest free descriptor, so that later exit handlers can still write to it.
+      openSync('/dev/null', 'r+');
+    } catch {
+      // A closed descriptor is skipped too.
+    }
+  }
+}
+
+/**
+ * Returns the standard input for a program that gets its own session. A background job that writes to files does not pass
+ * on the terminal: the program could read what is typed for the shell, and on Node.js 20 would abort as described above.
+ */
+export function programInput(): 'inherit' | 'ignore' {
+  return terminalDescriptors.join() === '0' && isInBackground() ? 'ignore' : 'inherit';
 }
 
 function hasTerminal(): boolean {

@@ -2,14 +2,17 @@
  * A child process with its descendants. Launchers such as npm and sh often exit before the server that they started, so
  * stopping a program means stopping all of them.
  */
-import { readdirSync, readFileSync } from 'node:fs';
+import { fstatSync, readdirSync, readFileSync } from 'node:fs';
 import { setTimeout as pause } from 'node:timers/promises';
+import { errorCode } from '../thrown.js';
 import { platform } from './platform.js';
 
 interface Process {
   readonly pid: number;
   readonly parent: number;
   readonly session: number;
+  /** The device number of its controlling terminal, if another job is in the foreground there. */
+  readonly backgroundOf: number | undefined;
   /** The process ID and start time, because IDs are reused. */
   readonly identity: string;
 }
@@ -68,18 +71,51 @@ function kill(pid: number, signal: NodeJS.Signals | 0): boolean {
   }
 }
 
-/** Leaves out zombies, which stay forever in a container without an init process. See proc_pid_stat(5). */
+/** Without /proc, a process that has exited counts as running until its parent has waited for it. */
+export function isRunning(pid: number): boolean {
+  try {
+    process.kill(pid, 0);
+  } catch (error) {
+    return errorCode(error) !== 'ESRCH';
+  }
+  const stat = platform.hasProcFs ? readStat(String(pid)) : undefined;
+  return stat === undefined || parseStat(String(pid), stat) !== undefined;
+}
+
+/** Requires `hasProcFs`. */
+export function parentOf(pid: number): number | undefined {
+  return runningProcess(String(pid))?.parent;
+}
+
+/** Returns true if this process is a background job of the terminal that is its standard input. Linux only. */
+export function isInBackground(): boolean {
+  return platform.hasProcFs && runningProcess(String(process.pid))?.backgroundOf === fstatSync(0).rdev;
+}
+
 function runningProcesses(): Process[] {
-  return readdirSync('/proc').flatMap((name) => {
-    const stat = /^\d+$/.test(name) ? readStat(name) : undefined;
-    if (stat === undefined) return [];
-    // The fields follow the program's name, which may contain spaces and parentheses.
-    const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
-    const [state, parent, , session] = fields;
-    // A zombie with threads left still has its files and ports open.
-    if (state === 'Z' && fields[17] === '1') return [];
-    return { pid: Number(name), parent: Number(parent), session: Number(session), identity: `${name} ${fields[19]}` };
-  });
+  return readdirSync('/proc').flatMap((name) => (/^\d+$/.test(name) && runningProcess(name)) || []);
+}
+
+function runningProcess(pid: string): Process | undefined {
+  const stat = readStat(pid);
+  return stat === undefined ? undefined : parseStat(pid, stat);
+}
+
+/** Returns undefined for a zombie, which stays forever in a container without an init process. See proc_pid_stat(5). */
+function parseStat(pid: string, stat: string): Process | undefined {
+  // The fields follow the program's name, which may contain spaces and parentheses.
+  const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
+  const [state, parent, group, session, terminal, foregroundGroup] = fields;
+  // A zombie with threads left still has its files and ports open.
+  if (state === 'Z' && fields[17] === '1') return undefined;
+  const backgroundOf = Number(foregroundGroup) > 0 && foregroundGroup !== group ? Number(terminal) : undefined;
+  return {
+    pid: Number(pid),
+    parent: Number(parent),
+    session: Number(session),
+    backgroundOf,
+    identity: `${pid} ${fields[19]}`,
+  };
 }
 
 function readStat(pid: string): string | undefined {

@@ -4,8 +4,10 @@
  * action would.
  */
 
+import { writeSync } from 'node:fs';
 import { constants } from 'node:os';
-import { classifyHangup } from './hangup.js';
+import { classifyHangup, releaseClosedTerminal } from './hangup.js';
+import { onNpmExit } from './npm-exit.js';
 import { platform } from './platform.js';
 
 const signals = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
@@ -23,6 +25,7 @@ export interface TerminationListener {
 const defaultListener: TerminationListener = { end: exitNow };
 let listener = defaultListener;
 let listening = false;
+let stopWatchingNpm: (() => void) | undefined;
 
 /** Installs the signal handlers. Call this as early as possible. */
 export function installSignalHandlers(): void {
@@ -30,6 +33,8 @@ export function installSignalHandlers(): void {
   listening = true;
   for (const signal of signals) process.on(signal, onSignal);
   if (process.pid === 1) for (const signal of otherFatalSignals) process.on(signal, exitUnlessHandled);
+  process.on('exit', releaseClosedTerminal);
+  stopWatchingNpm = onNpmExit(onNpmGone);
 }
 
 /** Routes termination signals to `next` instead of exiting. Returns a function that restores the default. */
@@ -60,7 +65,18 @@ export function requestTermination(): void {
   onSignal('SIGTERM');
 }
 
+function onNpmGone(): void {
+  try {
+    writeSync(2, 'stopping, because the npm process that ran this command has exited\n');
+  } catch {
+    // The reader has gone with npm.
+  }
+  requestTermination();
+}
+
 function onSignal(signal: NodeJS.Signals): void {
+  // A signal to the whole job ends npm too, even SIGHUP under nohup. That must not count as another signal.
+  stopWatchingNpm?.();
   if (signal === 'SIGHUP') void onHangup();
   else listener.end(signal === 'SIGINT' ? signal : 'SIGTERM');
 }

@@ -1,6 +1,6 @@
 /** Detects that the program that started this one is gone. */
 import { fstatSync } from 'node:fs';
-import { errorCode } from '../../base/thrown.js';
+import { isRunning } from '../../base/system/process-tree.js';
 
 const pollMs = 200;
 
@@ -9,7 +9,7 @@ export function onParentExit(listener: () => void): void {
   const parent = process.ppid;
   const timer = setInterval(() => {
     // An orphan gets a new parent, except on Windows.
-    if (process.ppid === parent && exists(parent)) return;
+    if (process.ppid === parent && isRunning(parent)) return;
     clearInterval(timer);
     listener();
   }, pollMs).unref();
@@ -22,12 +22,4 @@ export function onParentExit(listener: () => void): void {
 export function onInputClosed(listener: () => void): void {
   const input = fstatSync(0);
   if (input.isFIFO() || input.isSocket()) process.stdin.once('end', listener).once('error', listener).resume().unref();
-}
-
-function exists(pid: number): boolean {
-  try {
-    return process.kill(pid, 0);
-  } catch (error) {
-    return errorCode(error) !== 'ESRCH';
-  }
 }

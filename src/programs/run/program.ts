@@ -1,7 +1,8 @@
 /** The child process of `quorate run`: starts it, forwards signals and reports its exit code. */
 
-import type { ChildProcess, SpawnOptions } from 'node:child_process';
+import type { ChildProcess, SpawnOptions, StdioOptions } from 'node:child_process';
 import { constants } from 'node:os';
+import { programInput } from '../../base/system/hangup.js';
 import { platform, signalChild, spawnProgram } from '../../base/system/platform.js';
 import { ProcessTree } from '../../base/system/process-tree.js';
 import { CommandError } from '../../terminal/exit-codes.js';
@@ -40,7 +41,8 @@ export class Program {
     private readonly stopMs: number,
     private readonly stopSignal?: NodeJS.Signals,
   ) {
-    this.child = startProgram(file, arguments_, { stdio: 'inherit', detached: platform.hasSignals, env: environment });
+    const stdio: StdioOptions = [programInput(), 'inherit', 'inherit'];
+    this.child = startProgram(file, arguments_, { stdio, detached: platform.hasSignals, env: environment });
     this.tree = new ProcessTree(this.child.pid);
     this.exited = new Promise((resolve, reject) => {
       this.child.once('error', (error: NodeJS.ErrnoException) => {
