@@ -125,7 +125,7 @@ export class Link {
       held.push({ chunk, at: last });
       heldBytes += chunk.length;
       if (heldBytes >= heldLimit) from.pause();
-      timer ??= setTimeout(pass, last - performance.now());
+      timer ??= setTimeout(pass, Math.max(0, last - performance.now()));
     });
     this.waiting.add(pass);
     from.on('close', () => {

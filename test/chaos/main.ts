@@ -15,6 +15,7 @@ import path from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { seededRandom } from '../../src/base/random.js';
+import { handleTerminationSignals } from '../../src/base/system/termination-signals.js';
 import { until } from '../support/until.js';
 import { damageRounds } from './damage/rounds.js';
 import { damage } from './faults/damage.js';
@@ -25,13 +26,20 @@ import { processFaults } from './faults/processes.js';
 import { injectUntil, plan } from './faults/schedule.js';
 import { type MemberChange, Recorder, readHistory } from './history.js';
 import { huntAll } from './planted/hunt.js';
-import { findingLines, reportOf } from './report.js';
+import { coverageLines, findingLines, reportOf } from './report.js';
 import { Traffic } from './traffic/traffic.js';
 import { validators } from './validators/index.js';
+import { divertWarnings } from './warnings.js';
 import { World } from './world.js';
 
 /** The fault-free period at the end, long enough for the last leases to expire and for watches to see it. */
 const calmMs = 7_000;
+
+interface Recorded {
+  /** The problems found during the run. */
+  readonly problems: readonly string[];
+  readonly coverage: readonly string[];
+}
 
 const { values } = parseArgs({
   options: {
@@ -48,6 +56,9 @@ const { values } = parseArgs({
   },
 });
 
+// The members are killed when this process exits.
+handleTerminationSignals({ end: () => process.exit(130) });
+
 if (values.planted) process.exitCode = (await huntAll(values.only?.split(','))) ? 0 : 1;
 else if (values.damage) process.exitCode = (await damageRounds(Number(values.seed), Number(values.rounds))) ? 0 : 1;
 else if (values.check === undefined) await run();
@@ -58,8 +69,11 @@ async function run(): Promise<void> {
   const replay = `npm run chaos -- --minutes ${minutes} --seed ${seed} --members ${members}${values.tls ? ' --tls' : ''}`;
   console.log(`seed ${seed}: ${replay}`);
   const directory = await mkdtemp(path.join(tmpdir(), 'quorate-chaos-'));
-  const problems = await record(directory, Number(seed), Number(minutes) * 60_000, Number(members));
+  const countWarnings = divertWarnings(path.join(directory, 'warnings.log'));
+  const { problems, coverage } = await record(directory, Number(seed), Number(minutes) * 60_000, Number(members));
+  console.log(`\nclient warnings (--keep saves them in warnings.log): ${countWarnings().join(', ') || 'none'}`);
   const isGreen = await judge(directory, problems);
+  console.log(`\n${coverage.join('\n')}`);
   if (isGreen) console.log(`\nno violations (seed ${seed})`);
   if (isGreen && !values.keep) {
     await rm(directory, { recursive: true });
@@ -71,14 +85,14 @@ async function run(): Promise<void> {
   if (!isGreen) process.exitCode = 1;
 }
 
-/** Runs a cluster under faults and records its history. Returns the problems found during the run. */
-async function record(directory: string, seed: number, durationMs: number, members: number): Promise<string[]> {
+/** Runs a cluster under faults and records its history. */
+async function record(directory: string, seed: number, durationMs: number, members: number): Promise<Recorded> {
   const recorder = new Recorder(directory);
   const world = await World.prepare(seededRandom(seed + 1), members, values.tls);
   let started = performance.now();
   const report = (message: string) =>
     console.log(`${((performance.now() - started) / 1_000).toFixed(1).padStart(6)} s  ${message}`);
-  let unmount: (() => Promise<unknown>) | undefined;
+  let unmount: (() => void) | undefined;
   const calls = new AbortController();
   // Every caller listens to this signal.
   setMaxListeners(0, calls.signal);
@@ -93,9 +107,12 @@ async function record(directory: string, seed: number, durationMs: number, membe
     await traffic.start();
     const change = (made: MemberChange) => recorder.add('memberChanges', made);
     const changes = [adding, removing, replacing].map((make) => make(change));
-    const disks = [damage, ...(unmount ? [fullDisk(diskMember)] : [])];
-    const faults = [...processFaults, ...linkFaults, ...disks, ...changes];
-    await injectUntil(started + durationMs - calmMs, world, plan(seededRandom(seed), faults), recorder, report);
+    const filling = fullDisk(diskMember);
+    const faults = [...processFaults, ...linkFaults, damage, filling, ...changes];
+    const possible = faults.filter((fault) => unmount || fault !== filling);
+    const schedule = plan(seededRandom(seed), possible);
+    const isOver = () => performance.now() >= started + durationMs - calmMs;
+    const outcomes = await injectUntil(isOver, world, schedule, recorder, report);
     if (world.problems.length === 0) await delay(calmMs, undefined, { signal: world.signal }).catch(() => undefined);
     calls.abort();
     await traffic.finish();
@@ -108,12 +125,13 @@ async function record(directory: string, seed: number, durationMs: number, membe
     if (world.problems.length > 0 || values.keep)
       for (const name of world.cluster.started)
         await writeFile(path.join(directory, `${name}.log`), world.cluster.output(name));
-    return world.problems;
+    const kinds = faults.map(({ kind }) => kind);
+    return { problems: world.problems, coverage: coverageLines(kinds, outcomes) };
   } finally {
     calls.abort();
     for (const name of world.cluster.started) world.expectEnd(name);
     await Promise.all(world.cluster.started.map((name) => world.cluster.kill(name)));
-    await unmount?.();
+    unmount?.();
     await world.close();
     await recorder.close();
   }

@@ -4,7 +4,7 @@ import { seededRandom } from '../../src/base/random.js';
 import { processFaults } from './faults/processes.js';
 import { plan } from './faults/schedule.js';
 import { longestGap } from './gaps.js';
-import { findingLines, reportOf } from './report.js';
+import { coverageLines, findingLines, reportOf } from './report.js';
 import { excuses } from './validators/excuses.js';
 import { sampleHistory } from './validators/sample.js';
 
@@ -20,6 +20,22 @@ it('a report counts calls by kind and outcome, and faults by kind', () => {
   expect(lines).toMatch(/kill +1 /);
   expect(lines).toMatch(/documents +7 changes, 1 of them conflated, 1 of progress, 1 resyncs, by 3 watches/);
   expect(lines).toMatch(/1 added, .*\n +0 removed/);
+});
+
+it('the titles of the table of faults are apart, and end where their columns do', () => {
+  const lines = reportOf(sampleHistory());
+  const at = lines.findIndex((line) => line.includes('recovery median'));
+  const ends = (line = '') => [...line.matchAll(/\S(?= {2}|$)/g)].map(({ index }) => index);
+  expect(ends(lines[at])).toEqual(ends(lines[at + 1]).slice(1));
+});
+
+it('a report names the faults that did not run', () => {
+  const outcomes = [{ kind: 'add', victim: 'n4', companion: { kind: 'pause', victim: 'n1' } }];
+  expect(coverageLines(['kill', 'pause', 'add', 'remove'], outcomes).slice(0, 2)).toEqual([
+    'faults that did not run: kill, remove',
+    'faults that ran only during a membership change: pause',
+  ]);
+  expect(coverageLines(['add'], outcomes)).toEqual(['every kind of fault ran']);
 });
 
 it("a report counts a validator's excuses, even if it found no violation", () => {

@@ -1,6 +1,7 @@
 /** Summary statistics of a run. */
 
 import { median } from '../support/median.js';
+import type { Outcome } from './faults/fault.js';
 import { acknowledgedWrites, longestGap } from './gaps.js';
 import type { History, Watched } from './history.js';
 import { type Excuse, excuseLine } from './validators/excuses.js';
@@ -16,7 +17,7 @@ export function reportOf(history: History): string[] {
     ...callLines(history),
     '',
     'faults, with the longest gap between acknowledged writes and the time until the cluster recovered (ms):',
-    row('', 'times', 'median', 'worst', 'recovery median', 'worst'),
+    row('', 'times', 'gap median', 'worst', 'recovery median', 'worst'),
     ...faultLines(history),
     '',
     'members:',
@@ -33,6 +34,19 @@ export function findingLines(name: string, { violations, checked, excused = {} }
     `  ${name.padEnd(9)} ${violations.length} violations; checked ${counts.join(', ')}`,
     ...Object.entries(excused).map(([excuse, count]) => `    ${excuseLine(excuse as Excuse, count)}`),
     ...violations.slice(0, maxPrinted).map((message) => `    VIOLATION ${name}: ${message}`),
+  ];
+}
+
+/** Names the kinds of faults that a run did not cover, or covered only partly. */
+export function coverageLines(kinds: readonly string[], outcomes: readonly Outcome[]): string[] {
+  const missing = kinds.filter((kind) => !outcomes.some((outcome) => outcome.kind === kind));
+  const companions = missing.filter((kind) => outcomes.some(({ companion }) => companion?.kind === kind));
+  const absent = missing.filter((kind) => !companions.includes(kind));
+  if (missing.length === 0) return ['every kind of fault ran'];
+  return [
+    ...(absent.length > 0 ? [`faults that did not run: ${absent.join(', ')}`] : []),
+    ...(companions.length > 0 ? [`faults that ran only during a membership change: ${companions.join(', ')}`] : []),
+    'a longer run, such as --minutes 10, covers more',
   ];
 }
 
@@ -101,7 +115,7 @@ function faultLines(history: History): string[] {
 }
 
 function row(name: string, ...cells: readonly string[]): string {
-  const widths = [6, 8, 8, 15, 8];
+  const widths = [6, 12, 8, 17, 8];
   return `  ${name.padEnd(12)}${cells.map((cell, i) => cell.padStart(widths[i] ?? 0)).join('')}`;
 }
 

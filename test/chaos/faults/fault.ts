@@ -7,10 +7,18 @@ export interface Fault {
   readonly kind: string;
   /** How often it is chosen, relative to the others. */
   readonly weight: number;
-  /** If set, the fault always hits this member. */
+  /** If set, this is always the victim. */
   readonly only?: string;
-  /** @param chance seeded randomness, which must be drawn in a fixed order */
-  inject(world: World, victim: string, random: Random): Promise<void>;
+  /** @param random seeded randomness, which must be drawn in a fixed order */
+  inject(world: World, victim: string, random: Random): Promise<void> | Promise<Outcome>;
+}
+
+/** The result of a fault that adapts to the cluster. For example, `remove` adds a member to a cluster of three. */
+export interface Outcome {
+  readonly kind: string;
+  readonly victim: string;
+  /** The fault that hit another member at the same time. */
+  readonly companion?: Outcome | undefined;
 }
 
 /** A fault that lasts for a while. */

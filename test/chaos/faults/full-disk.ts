@@ -1,5 +1,5 @@
 /** Fills a member's disk, which is a small dedicated file system. */
-import { execFile } from 'node:child_process';
+import { execFile, execFileSync } from 'node:child_process';
 import { mkdir, open, rm } from 'node:fs/promises';
 import path from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -11,15 +11,22 @@ import type { Fault } from './fault.js';
 const run = promisify(execFile);
 /** Twice the state of a long run, because a snapshot is staged next to the old state. */
 const sizeMiB = 1_024;
-const block = Buffer.alloc(1 << 20, 1);
+/** Large, because each write waits for a turn of the event loop, which the traffic keeps busy. */
+const blockBytes = 64 << 20;
 
 /** Mounts a dedicated file system for a member. Returns a function that unmounts it, or undefined if mounting fails. */
-export async function mountDisk(world: World, member: string): Promise<(() => Promise<unknown>) | undefined> {
+export async function mountDisk(world: World, member: string): Promise<(() => void) | undefined> {
   const directory = world.cluster.dataDirectory(member);
   await mkdir(directory, { recursive: true });
   try {
     await run('mount', ['-t', 'tmpfs', '-o', `size=${sizeMiB}m`, 'none', directory]);
-    return () => run('umount', ['-l', directory]);
+    const unmount = () => {
+      process.off('exit', unmount);
+      execFileSync('umount', ['-l', directory]);
+    };
+    // An interrupted run must not leave it mounted.
+    process.on('exit', unmount);
+    return unmount;
   } catch (error) {
     console.log(`SKIPPED: the full-disk fault, because mounting failed: ${String(error)}`);
     return undefined;
@@ -51,6 +58,7 @@ export function fullDisk(member: string): Fault {
 }
 
 async function fill(file: string): Promise<void> {
+  const block = Buffer.alloc(blockBytes);
   const handle = await open(file, 'w');
   try {
     for (;;) await handle.write(block);

@@ -11,7 +11,7 @@ import { until } from '../../support/until.js';
 import type { MemberChange } from '../history.js';
 import { endWithinMs, lastLine, type World } from '../world.js';
 import { empty } from './directory.js';
-import type { Fault } from './fault.js';
+import type { Fault, Outcome } from './fault.js';
 import { cuts, partition, slow } from './links.js';
 import { kill, pause } from './processes.js';
 
@@ -55,28 +55,30 @@ export function replacing(record: (change: MemberChange) => void): Fault {
     async inject(world, victim, chance) {
       const isWiped = chance() < 0.5 || world.stays.has(victim);
       const begin = performance.now();
-      let how: string;
       if (isWiped) {
         await world.kill(victim);
         await empty(world.cluster.dataDirectory(victim));
-        how = await withConcurrentFault(world, chance, victim, () => replaceWiped(world, victim));
-        how = `its data was deleted, ${how}`;
-      } else how = await withConcurrentFault(world, chance, victim, () => replaceHealthy(world, victim));
+      }
+      const replace = isWiped ? replaceWiped : replaceHealthy;
+      const companion = await withConcurrentFault(world, chance, victim, () => replace(world, victim));
+      const how = `${isWiped ? 'its data was deleted, ' : ''}${companionText(companion)}`;
       record({ kind: 'replaced', member: victim, how, begin, end: performance.now() });
+      return { kind: 'replace', victim, companion };
     },
   };
 }
 
-async function add(world: World, chance: Random, record: (change: MemberChange) => void): Promise<void> {
+async function add(world: World, chance: Random, record: (change: MemberChange) => void): Promise<Outcome> {
   const begin = performance.now();
   const voters = world.names;
   const { name } = await world.newcomer();
-  const how = await withConcurrentFault(world, chance, name, async () => {
+  const companion = await withConcurrentFault(world, chance, name, async () => {
     await world.boot(name);
     await untilVoters(world, [...voters, name]);
   });
   world.joined(name);
-  record({ kind: 'added', member: name, how, begin, end: performance.now() });
+  record({ kind: 'added', member: name, how: companionText(companion), begin, end: performance.now() });
+  return { kind: 'add', victim: name, companion };
 }
 
 async function remove(
@@ -84,13 +86,13 @@ async function remove(
   drawn: string,
   chance: Random,
   record: (change: MemberChange) => void,
-): Promise<void> {
+): Promise<Outcome> {
   const begin = performance.now();
   const leader = await world.leader();
   const victim = world.stays.has(drawn) ? (world.names.find((name) => !world.stays.has(name)) ?? drawn) : drawn;
   const isDead = chance() < 0.4;
   if (isDead) await world.kill(victim);
-  const how = await withConcurrentFault(world, chance, victim, async () => {
+  const companion = await withConcurrentFault(world, chance, victim, async () => {
     world.expectEnd(victim);
     await operate(world, `remove ${victim}`, async ({ removeMember }) => {
       await removeMember(victim).catch((error: unknown) => {
@@ -105,7 +107,14 @@ async function remove(
   if (isDead) await world.bootToEnd(victim);
   await world.removed(victim);
   const was = isDead ? 'dead' : victim === leader ? 'leader' : 'follower';
-  record({ kind: 'removed', member: victim, how: `${was}, ${how}`, begin, end: performance.now() });
+  record({
+    kind: 'removed',
+    member: victim,
+    how: `${was}, ${companionText(companion)}`,
+    begin,
+    end: performance.now(),
+  });
+  return { kind: 'remove', victim, companion };
 }
 
 /** Replaces a member that has an empty data directory with itself, and restarts it. */
@@ -193,27 +202,31 @@ function sameNames(members: readonly ClusterMember[], names: readonly string[]):
   );
 }
 
-/** Runs `act`, usually while a fault hits another member or its links. Returns a description of that fault. */
+/** Runs `act`, usually while a fault hits another member or its links. Returns that fault. */
 async function withConcurrentFault(
   world: World,
   chance: Random,
   member: string,
   act: () => Promise<void>,
-): Promise<string> {
+): Promise<Outcome | undefined> {
   const companion = chance() < 0.7 ? companions[Math.floor(chance() * companions.length)] : undefined;
   const others = world.names.filter((name) => name !== member);
   const victim = others[Math.floor(chance() * others.length)];
   const waitMs = chance() * 1_000;
   if (!companion || victim === undefined) {
     await act();
-    return 'no other fault';
+    return undefined;
   }
   const strike = async () => {
     await delay(waitMs);
     if (world.problems.length === 0) await companion.inject(world, victim, chance);
   };
   await Promise.all([act(), strike()]);
-  return `${companion.kind} of ${victim}`;
+  return { kind: companion.kind, victim };
+}
+
+function companionText(companion: Outcome | undefined): string {
+  return companion ? `${companion.kind} of ${companion.victim}` : 'no other fault';
 }
 
 /** Checks that a joined member with an empty data directory refuses to start and suggests `cluster replace`. */

@@ -40,7 +40,7 @@ const restart: Fault = {
   },
 };
 
-const killAll = lasting({
+const allKilled = lasting({
   kind: 'all-killed',
   weight: 1,
   leastMs: 0,
@@ -49,4 +49,4 @@ const killAll = lasting({
   end: (world) => Promise.all(world.names.map((name) => world.boot(name))),
 });
 
-export const processFaults: readonly Fault[] = [kill, pause, stop, restart, killAll];
+export const processFaults: readonly Fault[] = [kill, pause, stop, restart, { ...allKilled, only: 'all members' }];

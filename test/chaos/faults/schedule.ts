@@ -2,9 +2,11 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Random } from '../../../src/base/random.js';
 import { seededRandom } from '../../../src/base/random.js';
+import { until } from '../../support/until.js';
 import type { Recorder } from '../history.js';
 import type { World } from '../world.js';
-import { between, type Fault } from './fault.js';
+import { between, type Fault, type Outcome } from './fault.js';
+import { kill } from './processes.js';
 
 /** Every fifth pause between faults is long enough for leases to expire on a healthy cluster. */
 const longPauseEvery = 5;
@@ -43,32 +45,45 @@ function draw(chance: Random, faults: readonly Fault[]): Fault {
 }
 
 /**
- * Injects faults one at a time until the deadline. Each starts on a recovered cluster, so at most one member is down,
- * except with all-killed.
+ * Injects faults one at a time until the deadline, and then kills the leader unless one of them did. Each starts on a
+ * recovered cluster, so at most one member is down, except with all-killed. Returns the faults that ran.
  */
 export async function injectUntil(
-  over: number,
+  isOver: () => boolean,
   world: World,
-  faults: Iterator<Planned>,
+  faults: Iterator<Planned, never>,
   recorder: Recorder,
   report: (message: string) => void,
-): Promise<void> {
-  while (performance.now() < over && world.problems.length === 0) {
-    const next = faults.next();
-    if (next.done) return;
-    const { fault, victim: role, seed, pauseMs } = next.value;
-    const leader = await world.leader();
+): Promise<Outcome[]> {
+  const outcomes: Outcome[] = [];
+  let hasKilledLeader = false;
+  while (world.problems.length === 0 && !(isOver() && hasKilledLeader)) {
+    const drawn = faults.next().value;
+    const planned: Planned = isOver() ? { ...drawn, fault: kill, victim: 'leader', pauseMs: 0 } : drawn;
+    const { fault, victim: role, seed, pauseMs } = planned;
+    // On a busy host, the leader may miss a status request, or lose its leadership between two faults.
+    const leader = await until('the cluster has a leader', () => world.leader()).catch((error: Error) =>
+      world.problem(error.message),
+    );
+    if (!leader) break;
     const followers = world.names.filter((name) => name !== leader);
-    const drawn = role === 'leader' ? leader : followers[role % followers.length];
-    const victim = fault.only ?? drawn ?? world.names[0] ?? '';
+    const victim = fault.only ?? (role === 'leader' ? leader : (followers[role % followers.length] ?? leader));
     const begin = performance.now();
-    await fault.inject(world, victim, seededRandom(seed));
+    const outcome = (await fault.inject(world, victim, seededRandom(seed))) ?? { kind: fault.kind, victim };
     const healed = performance.now();
     if (world.problems.length === 0) await world.awaitRecovery();
     const end = performance.now();
-    recorder.add('faults', { kind: fault.kind, victim, begin, healed, end });
+    outcomes.push(outcome);
+    hasKilledLeader ||= fault === kill && victim === leader;
+    recorder.add('faults', { kind: outcome.kind, victim: outcome.victim, begin, healed, end });
     const lasted = `${Math.round(healed - begin)} ms, recovered ${Math.round(end - healed)} ms later`;
-    report(`${fault.kind} of ${victim}${victim === leader ? ' (leader)' : ''} for ${lasted}`);
+    report(`${outcomeText(outcome, leader)} for ${lasted}`);
     if (world.problems.length === 0) await delay(pauseMs, undefined, { signal: world.signal }).catch(() => undefined);
   }
+  return outcomes;
+}
+
+function outcomeText({ kind, victim, companion }: Outcome, leader: string): string {
+  const text = `${kind} of ${victim}${victim === leader ? ' (leader)' : ''}`;
+  return companion ? `${text} with ${outcomeText(companion, leader)}` : text;
 }
