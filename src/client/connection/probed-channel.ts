@@ -9,13 +9,17 @@ import {
   type ClientOptions,
   InterceptingCall,
   type Interceptor,
+  type StatusObject,
   status,
 } from '@grpc/grpc-js';
 import type { Tuning } from '../options.js';
-import { Redialer, type RedialTuning } from './redialer.js';
+import { neverSent, Redialer, type RedialTuning } from './redialer.js';
 
 /** The details of the error with which the calls on a dead connection fail. grpc-js uses the same. */
 export const connectionDropped = 'Connection dropped';
+
+/** Node's ERR_HTTP2_OUT_OF_STREAMS, of which grpc-js passes on only the message. */
+const outOfStreamIds = 'No stream ID is available';
 
 /** Needs no credentials. Any response will do, even an error. */
 export const probePath = '/grpc.health.v1.Health/Check';
@@ -57,6 +61,7 @@ export class ProbedChannel {
   }
 
   private readonly intercept: Interceptor = (options, nextCall) => {
+    const { client } = this.redialer;
     const call = new InterceptingCall(nextCall(options), {
       start: (metadata, _listener, start) =>
         start(metadata, {
@@ -67,7 +72,8 @@ export class ProbedChannel {
           },
           onReceiveStatus: (ended, next) => {
             this.calls.delete(call);
-            next(ended);
+            const isExhausted = ended.code === status.INTERNAL && ended.details.includes(outOfStreamIds);
+            next(isExhausted ? this.onOutOfStreamIds(client, ended) : ended);
           },
         }),
     });
@@ -77,6 +83,15 @@ export class ProbedChannel {
     if (!this.timer) this.awaitSilence(performance.now());
     return call;
   };
+
+  /**
+   * grpc-js would fail every later call on this connection. A member retires it in time, but a proxy or an older member may
+   * not. Returns the status with which the call is retried.
+   */
+  private onOutOfStreamIds(client: Client, ended: StatusObject): StatusObject {
+    if (!this.isClosed && client === this.redialer.client) this.redialer.replace();
+    return { ...ended, code: status.UNAVAILABLE, details: neverSent('the connection has run out of stream IDs') };
+  }
 
   private awaitSilence(since: number): void {
     this.timer = setTimeout(

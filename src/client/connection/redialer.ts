@@ -11,7 +11,7 @@ import type { Tuning } from '../options.js';
 export type RedialTuning = Pick<Tuning, 'reconnectStartMs' | 'reconnectCapMs' | 'redialWaitMs'>;
 
 /** Starts as grpc-js's message for a call that was never sent, which errors.ts recognizes. */
-const notConnected = 'No connection established. Last error: timed out connecting';
+export const neverSent = (cause: string): string => `No connection established. Last error: ${cause}`;
 
 export class Redialer {
   private current: Client;
@@ -100,7 +100,7 @@ export class Redialer {
 
   private failWaiting(): void {
     this.timer = undefined;
-    for (const call of this.waiting) call.cancelWithStatus(status.UNAVAILABLE, notConnected);
+    for (const call of this.waiting) call.cancelWithStatus(status.UNAVAILABLE, neverSent('timed out connecting'));
     this.waiting.clear();
   }
 

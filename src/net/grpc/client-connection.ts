@@ -1,7 +1,7 @@
 /** The client side of an HTTP/2 connection (RFC 9113) that multiplexes calls. */
 import type { Socket } from 'node:net';
 import { finalStatusIn, localStatus, type Origin, proxyStatusCodes, statusForReset } from './call-headers.js';
-import { Setting } from './frames.js';
+import { maxStreamId, Setting } from './frames.js';
 import { CallMetadata } from './head.js';
 import type { CallHost, OutgoingCall } from './outgoing-call.js';
 import { SendScheduler } from './send-scheduler.js';
@@ -15,7 +15,6 @@ export interface ConnectionEvents {
   onRetired(reason: string): void;
 }
 
-const lastId = 0x7fff_ffff;
 const checkEveryMs = 500;
 
 export class ClientConnection extends Session implements CallHost {
@@ -59,7 +58,7 @@ export class ClientConnection extends Session implements CallHost {
       Math.min(checkEveryMs, this.options.keepaliveTimeMs),
     ).unref();
     call.begin(this, this.options, id, this.peerWindow);
-    if (id === lastId) this.retire('the connection has run out of stream IDs');
+    if (id === maxStreamId) this.retire('the connection has run out of stream IDs');
   }
 
   /** Stops accepting calls. The connection closes after its last call. */

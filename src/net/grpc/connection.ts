@@ -3,7 +3,7 @@
 import type { Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';
 import type { Method } from './call.js';
-import { ErrorCode, Flag, Setting } from './frames.js';
+import { ErrorCode, Flag, maxStreamId, Setting } from './frames.js';
 import type { RequestHead } from './head.js';
 import { HeadCache } from './head-cache.js';
 import { type ConnectionMemory, unlimitedMemory } from './memory.js';
@@ -27,6 +27,10 @@ export interface ConnectionOptions extends SessionOptions {
  */
 export const otherMethods = '*';
 
+/** Leaves IDs for 8 million calls, far more than a client can start before it sees the GOAWAY. */
+const retireAtStreamId = maxStreamId - 2 ** 24;
+const outOfStreamIds = 'the connection is running out of stream IDs';
+
 export class Connection extends Session implements StreamHost {
   readonly windowBytes: number;
   readonly messageBytes: number;
@@ -41,6 +45,7 @@ export class Connection extends Session implements StreamHost {
   private readonly scheduler = new SendScheduler();
   /** The highest stream ID that the client has opened. */
   private lastStream = 0;
+  private retiring = false;
   private draining = false;
   /** When the connection was last busy (one-second resolution), and the highest stream ID at that time. */
   private busyAt = 0;
@@ -83,6 +88,20 @@ export class Connection extends Session implements StreamHost {
     this.draining = true;
     this.output.goAway(this.lastAccepted, ErrorCode.NO_ERROR, reason);
     this.endWhenIdle();
+  }
+
+  /**
+   * Makes the client move to a new connection, which grpc-js does not do when its stream IDs run out. No call is refused:
+   * the first GOAWAY allows every stream, and the final one follows a round trip later (RFC 9113 §6.8).
+   */
+  private retire(): void {
+    this.retiring = true;
+    this.output.goAway(maxStreamId, ErrorCode.NO_ERROR, outOfStreamIds);
+    this.sendTimedPing();
+  }
+
+  protected override onTimedPing(): void {
+    if (this.retiring) this.drain(outOfStreamIds);
   }
 
   private endWhenIdle(): void {
@@ -153,6 +172,7 @@ export class Connection extends Session implements StreamHost {
       return;
     }
     this.lastAccepted = id;
+    if (id >= retireAtStreamId && !this.retiring) this.retire();
     if (!head) this.output.reset(id, ErrorCode.PROTOCOL_ERROR);
     else if (head.refusal !== undefined) this.reject(id, head.refusal, ended);
     else if (this.open.size >= this.options.streams) this.output.reset(id, ErrorCode.REFUSED_STREAM);

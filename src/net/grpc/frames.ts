@@ -46,6 +46,7 @@ export const frameHeadBytes = 9;
 /** The default maximum frame payload. We never advertise a larger one. */
 export const defaultFrameBytes = 16_384;
 export const maxWindow = 0x7fff_ffff;
+export const maxStreamId = 0x7fff_ffff;
 
 /** A protocol violation by the peer that closes the connection (RFC 9113 §5.4.1). */
 export class ConnectionError extends Error {

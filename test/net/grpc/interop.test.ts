@@ -10,6 +10,8 @@ import { Client, compressionAlgorithms, credentials, Metadata, type ServiceError
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import type { Metadata as Sent } from '../../../src/net/grpc/call.js';
 import { TestGrpcServer } from '../../support/grpc-server.js';
+import { leaveStreams, recordSessions } from '../../support/stream-ids.js';
+import { until } from '../../support/until.js';
 import { TestMethods } from './methods.js';
 import { message } from './raw-client.js';
 
@@ -86,6 +88,24 @@ describe('grpc-js', () => {
     await unary('/test/See', Buffer.alloc(0), metadata);
     expect(seen?.get('text')).toEqual([`<${text}>`]);
     expect(seen?.get('some-bin')).toEqual([Buffer.from(Array.from({ length: 256 }, (_, n) => n))]);
+  });
+
+  test('moves to a new connection before its stream IDs run out, and keeps its open streams', async () => {
+    const sessions = recordSessions();
+    // Without retries, a refused stream would fail its call.
+    open({ 'grpc.enable_retries': 0 });
+    const mirror = client.makeBidiStreamRequest('/test/Mirror', bytes, bytes);
+    const reflect = async (text: string) => {
+      mirror.write(Buffer.from(text));
+      return String((await once(mirror, 'data'))[0]);
+    };
+    expect(await reflect('before')).toBe('before');
+    leaveStreams(sessions()[0], 20);
+    for (let n = 0; n < 40; n++) expect(String(await unary('/test/Echo', Buffer.from(`${n}`)))).toBe(`${n}`);
+    expect(await reflect('after')).toBe('after');
+    expect(sessions().map(({ destroyed }) => destroyed)).toEqual([false, false]);
+    mirror.end();
+    await until('the retired connection is closed', () => sessions()[0]?.destroyed);
   });
 
   test('streams in both directions', async () => {

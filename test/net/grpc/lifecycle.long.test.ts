@@ -1,6 +1,6 @@
 /** The lifecycle of calls and connections: statuses, cancellation, deadlines, draining, keepalive and handler bugs. */
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { ErrorCode, Flag, FrameType, preface, Setting } from '../../../src/net/grpc/frames.js';
+import { ErrorCode, Flag, FrameType, maxStreamId, preface, Setting } from '../../../src/net/grpc/frames.js';
 import { INTERNAL, OK, UNIMPLEMENTED } from '../../../src/net/grpc/status.js';
 import { TestGrpcServer } from '../../support/grpc-server.js';
 import { until } from '../../support/until.js';
@@ -249,6 +249,34 @@ describe('a drain', () => {
     const late = await RawClient.open(server.port);
     expect(await late.goAway()).toBe(ErrorCode.NO_ERROR);
     await late.closed();
+  });
+});
+
+describe('a connection that is running out of stream IDs', () => {
+  const late = maxStreamId - 1_000;
+  const goAways = () => client.of(0, FrameType.GOAWAY).map(({ payload }) => payload.readUInt32BE(0));
+
+  test('serves the calls that crossed its GOAWAY, and closes after the last one', async () => {
+    await serves(2 ** 30 + 1);
+    expect(goAways()).toEqual([]);
+    client.send(request(late, '/test/Wait', hello));
+    expect(await client.goAway()).toBe(ErrorCode.NO_ERROR);
+    await serves(late + 2);
+    expect(goAways()).toEqual([maxStreamId]);
+    const [ping] = client.of(0, FrameType.PING);
+    client.send(frame(FrameType.PING, Flag.ACK, 0, ping?.payload), request(late + 4, '/test/Echo', hello));
+    expect(await client.reset(late + 4)).toBe(ErrorCode.REFUSED_STREAM);
+    expect(goAways()).toEqual([maxStreamId, late + 2]);
+    methods.waiting[0]?.call.respond(null, hello);
+    expect(await client.trailers(late)).toMatchObject({ status: '0' });
+    await client.closed();
+  });
+
+  test('is drained like any other while the client has not responded', async () => {
+    await serves(late);
+    server.server.drain();
+    await client.closed();
+    expect(goAways()).toEqual([maxStreamId, late]);
   });
 });
 
