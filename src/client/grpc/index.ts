@@ -5,6 +5,7 @@
 import '../bundler-support.js';
 import { experimental } from '@grpc/grpc-js';
 import { balancingPolicyNames } from '../../base/registry/balancing-policy.js';
+import { invalidArgument } from '../checks.js';
 import { BalancerConfig, lbName } from './balancer-config.js';
 import { ServiceLoadBalancer } from './load-balancer.js';
 import { QuorateResolver } from './resolver.js';
@@ -20,8 +21,10 @@ export interface GrpcModule {
 /**
  * Registers the resolver and policies with another copy of grpc-js. The copy that this package depends on is registered
  * on import.
+ * @throws Error if that copy is older than grpc-js 1.14
  */
 export function register(grpc: GrpcModule): void {
+  checkModule(grpc);
   grpc.experimental.registerResolver(scheme, QuorateResolver);
   for (const policy of balancingPolicyNames) {
     class PolicyLoadBalancer extends ServiceLoadBalancer {
@@ -36,6 +39,20 @@ export function register(grpc: GrpcModule): void {
     }
     grpc.experimental.registerLoadBalancerType(lbName(policy), PolicyLoadBalancer, PolicyConfig);
   }
+}
+
+/**
+ * An older copy would accept the resolver, and then crash the process at the first instance list. grpc-js does not export
+ * its version, but `statusOrFromValue` came with the new resolver API. An object with only the two functions passes.
+ */
+function checkModule(grpc: GrpcModule): void {
+  if (typeof grpc?.experimental?.registerResolver !== 'function')
+    throw invalidArgument('grpc', 'the module @grpc/grpc-js', grpc);
+  if ('uriToString' in grpc.experimental && !('statusOrFromValue' in grpc.experimental))
+    throw new Error(
+      'quorate/grpc needs @grpc/grpc-js 1.14 or later, but got 1.13 or earlier, whose resolver API differs; ' +
+        'find that copy with "npm ls @grpc/grpc-js", and upgrade it',
+    );
 }
 
 register({ experimental });

@@ -434,6 +434,16 @@ describe('targets', () => {
       client.close();
     }
   });
+
+  test('register() rejects grpc-js 1.13, whose resolver API differs, and leaves it unchanged', () => {
+    const older = createRequire(import.meta.url)('grpc-js-1.13') as typeof import('@grpc/grpc-js');
+    expect(() => register(older)).toThrow(/needs @grpc\/grpc-js 1\.14 or later, but got 1\.13 or earlier/);
+    expect(older.experimental.isLoadBalancerNameRegistered('quorate_round_robin')).toBe(false);
+  });
+
+  test.each([undefined, {}, { default: {} }])('register() rejects %j', (value) => {
+    expect(() => register(value as never)).toThrow(/grpc must be the module @grpc\/grpc-js/);
+  });
 });
 
 test('an instance address may be a host name', async () => {
