@@ -13,5 +13,7 @@ export function recordSessions(): () => ClientHttp2Session[] {
 export function leaveStreams(session: ClientHttp2Session | undefined, count: number): void {
   if (!session) throw new Error('no session is open');
   // Node's type declarations lack this method.
-  (session as ClientHttp2Session & { setNextStreamID(id: number): void }).setNextStreamID(maxStreamId - 2 * (count - 1));
+  (session as ClientHttp2Session & { setNextStreamID(id: number): void }).setNextStreamID(
+    maxStreamId - 2 * (count - 1),
+  );
 }
