@@ -5,13 +5,20 @@ import (
 	"encoding/json"
 	"fmt"
 	"net"
+	"net/netip"
 	"os"
 	"regexp"
 	"strconv"
 	"strings"
 )
 
-var invalidInID = regexp.MustCompile(`[^A-Za-z0-9.]+`)
+const hostLabel = `[\w[:^ascii:]]([\w[:^ascii:]-]*[\w[:^ascii:]])?`
+
+var (
+	invalidInID = regexp.MustCompile(`[^A-Za-z0-9.]+`)
+	hostName    = regexp.MustCompile(`^` + hostLabel + `(\.` + hostLabel + `)*$`)
+	bracketed   = regexp.MustCompile(`^\[(.*:.*)\]$`)
+)
 
 // Instance is an instance of a service.
 type Instance struct {
@@ -50,6 +57,15 @@ func (i Instance) consumer() string {
 	}
 	identity, _ := json.Marshal(object{"service": i.Service, "instance": i.ID, "zone": i.Zone, "version": i.Version})
 	return string(identity)
+}
+
+// isValidAddress returns true for a host name or an IP address, and false for a URL or a host with a port, for example.
+func isValidAddress(address string) bool {
+	host := strings.TrimSuffix(bracketed.ReplaceAllString(address, "$1"), ".")
+	if _, err := netip.ParseAddr(host); err == nil {
+		return true
+	}
+	return strings.Trim(host, "0123456789.") != "" && hostName.MatchString(host)
 }
 
 func checkName(name string) error {

@@ -56,6 +56,10 @@ func (c *Client) RegisterContext(ctx context.Context) error {
 		abort()
 		return errors.New("quorate: Register needs an instance with a valid port, and succeeds only once")
 	}
+	if !isValidAddress(c.me.Address) {
+		r.log.Warn("quorate: the address is not a host name or an IP address, so consumers may fail to connect; "+
+			"register only the host, without a scheme, port or path", "address", c.me.Address)
+	}
 	go r.run(running, requests, settle)
 	c.process.outage.await(ctx, settled.Done())
 	if err := cmp.Or(ctx.Err(), r.retries.err()); statusOf(err) != 0 || ctx.Err() != nil {

@@ -206,6 +206,13 @@ const cases: Record<ConditionKind, Case> = {
     enter: ({ add }) => add('r1', { origin, metadata: { problem: 'a permission is missing' } }, dayMs, replicas),
     text: /region sync eu: a permission is missing/i,
   },
+  'instance-address': {
+    enter({ add }) {
+      add('a', { address: '127.0.0.1:8080' });
+      add('v6', { address: '::1' });
+    },
+    text: '1 instance of prod/web has an address that is not a host name or an IP address: a ("127.0.0.1:8080")',
+  },
 };
 
 describeInBrowser('the conditions', (visit) => {
@@ -234,6 +241,17 @@ describeInBrowser('the conditions', (visit) => {
     expect(JSON.parse((await quorate('status --json')).output)).toMatchObject({ conditions: [], freezes: [] });
     expect(await metrics()).not.toMatch(/^quorate_conditions\S+ [^0]/m);
     await sees(await (await visit([address])).open('/'), 'Nothing needs attention');
+  });
+
+  it('show an invalid address on the pages of its service and its instance', async () => {
+    const member = await startMember();
+    await cases['instance-address'].enter(member);
+    const page = await (await visit([member.address])).open('/');
+    for (const path of ['/services/prod/web', '/services/prod/web/a']) {
+      await page.goto(path);
+      await sees(page.locator('main'), cases['instance-address'].text);
+    }
+    await expectAccessible(page);
   });
 
   it('show an evacuation as planned, with a way to return', async () => {
@@ -292,6 +310,38 @@ it('lets `service wait` accept an instance that only an evacuation drains', asyn
   });
   for (const line of ['/drained', '/starting', ' --count 2'])
     expect(await wait(`${line} --accept-evacuated`), line).toMatchObject({ code: 1 });
+});
+
+it('names the instances with an invalid address until they are corrected or removed', async () => {
+  const { replica, quorate, add, address } = await startMember();
+  const found = async () => {
+    const { findings }: { findings: Finding[] } = JSON.parse((await quorate('doctor --json')).output);
+    return findings.filter(({ check }) => check === 'instances');
+  };
+  add('a', { address: 'http://127.0.0.1' });
+  add('b', { address: '127.0.0.1:8080' }, 5_000);
+  await expect
+    .poll(found)
+    .toMatchObject([
+      {
+        of: 'prod/web',
+        state: 'warning',
+        found: expect.stringContaining('a ("http://127.0.0.1") and b ("127.0.0.1:8080")'),
+      },
+    ]);
+  add('a');
+  await expect.poll(found).toMatchObject([{ found: expect.stringMatching(/^1 instance .*: b \(/) }]);
+  replica.advance(6_000);
+  await expect.poll(found).toEqual([]);
+
+  add('c', { address: '[::1]:80' });
+  const users = new Users(replica).enable();
+  const seenWith = async (grant: string) => {
+    const headers = { authorization: `Bearer ${users.with(grant).secret}` };
+    return (await fetch(`http://${address}/api/v1/conditions`, { headers })).json();
+  };
+  await expect.poll(() => seenWith('service read prod/web')).toMatchObject({ conditions: [{ affected: ['c'] }] });
+  expect(await seenWith('service read prod/db')).toMatchObject({ conditions: [] });
 });
 
 it('asks or warns before it shortens a freeze', async () => {

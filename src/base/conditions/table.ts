@@ -29,6 +29,7 @@ import {
   expiringTokens,
   type TokenFacts,
 } from './credentials.js';
+import { type AddressFacts, invalidAddresses } from './instances.js';
 import { membersBehind, membersDown, membersNotVoting } from './members.js';
 import { evacuations, failovers, type SyncFacts, stalledSyncs, unconfirmedCopies } from './regions.js';
 
@@ -48,6 +49,8 @@ export interface Facts {
   readonly proposals: readonly ProposalFacts[];
   /** The readers of each service, and for a sync's own state, the readers of its replicas. */
   readonly syncs: readonly SyncFacts[];
+  /** The readers of each service. */
+  readonly addresses: readonly AddressFacts[];
 }
 
 export type Source = keyof Facts;
@@ -109,6 +112,7 @@ export const conditionTypes = {
   failover: row('warning', 'syncs', failovers, { console: "the service's incident" }),
   'unconfirmed-copies': row('fault', 'syncs', unconfirmedCopies),
   'region-sync': row('warning', 'syncs', stalledSyncs),
+  'instance-address': row('warning', 'addresses', invalidAddresses),
 };
 
 export type ConditionKind = keyof typeof conditionTypes;

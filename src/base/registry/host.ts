@@ -1,7 +1,7 @@
 /** Classifies the address of an instance, which the registry accepts in almost any form. */
 import { isIP } from 'node:net';
 import { domainToASCII } from 'node:url';
-import { withoutBrackets } from '../../base/settings/address.js';
+import { isHost, withoutBrackets } from '../../base/settings/address.js';
 
 /** An instance's IP address or host name. */
 export interface Host {
@@ -27,4 +27,14 @@ export function hostOf(address: string): Host | undefined {
   if (isIP(text) === 6) return text.includes('%') ? undefined : { kind: 'ipv6', text };
   const name = /^\p{ASCII}*$/u.test(text) ? text : domainToASCII(text);
   return isHostName(name) ? { kind: 'name', text: name } : undefined;
+}
+
+/**
+ * Whether an instance's address is a host name or an IP address, and not, for example, a URL or a host with a port. It
+ * is the CLI's rule, widened to the other spellings that work: a trailing dot, brackets, and international names. The
+ * Python, Go and Java libraries have the same rule.
+ */
+export function isValidAddress(address: string): boolean {
+  if (address.includes(':')) return isIP(withoutBrackets(address)) === 6;
+  return isHost(address.replace(/\.$/, '').replace(/\P{ASCII}/gu, 'x'));
 }

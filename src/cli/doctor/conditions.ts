@@ -27,10 +27,11 @@ const checkOf: Record<ConditionKind, Finding['check']> = {
   failover: 'regions',
   'unconfirmed-copies': 'regions',
   'region-sync': 'regions',
+  'instance-address': 'instances',
 };
 
 /** The other findings are about the cluster. */
-const namesSubject: ReadonlySet<Source | undefined> = new Set(['cluster', 'syncs'] as const);
+const namesSubject: ReadonlySet<Source | undefined> = new Set(['cluster', 'syncs', 'addresses'] as const);
 
 export function examineConditions({ conditions, failure }: CurrentConditions): Finding[] {
   const findings = conditions.filter((each) => isListedIn('doctor', each)).flatMap(findingsOf);

@@ -23,6 +23,7 @@ export interface Finding {
     | 'conditions'
     | 'records'
     | 'regions'
+    | 'instances'
     | 'acls'
     | 'freezes'
     | 'quorum'

@@ -3,6 +3,7 @@
 import { setLongTimeout } from '../../base/async/timers.js';
 import { Code, QuorateError, type Reason } from '../../base/errors.js';
 import { silentLog } from '../../base/log.js';
+import { isValidAddress } from '../../base/registry/host.js';
 import { errorMessage } from '../../base/thrown.js';
 import { milliseconds } from '../checks.js';
 import { Backoff } from '../connection/backoff.js';
@@ -84,6 +85,9 @@ export interface RegistryCalls {
 const retryStartMs = 100;
 const retryCapMs = 5_000;
 
+/** The code of the process warnings that an `onStateChange` listener replaces. */
+const lostCode = 'QUORATE_REGISTRATION_LOST';
+
 /** A handle that keeps an instance registered until it is closed. Created by `registry.register`. */
 export class Registration {
   private data: InstanceData;
@@ -91,6 +95,7 @@ export class Registration {
   private accepted: InstanceData;
   /** Data that the cluster rejected as invalid during re-registration. */
   private rejected: { readonly data: InstanceData; readonly error: unknown } | undefined;
+  private checkedAddress: string | undefined;
   private leaseId: string;
   private readonly ttlMs: number | undefined;
   private current: RegistrationState = 'lost';
@@ -119,7 +124,7 @@ export class Registration {
     this.leaseId = granted?.lease ?? '';
     this.ttlMs = granted?.ttlMs ?? options?.ttlMs;
     if (!granted) return;
-    connection.consumer.onRegistered(this, instance);
+    this.accept(instance);
     this.keep(granted);
     this.setState('registered');
   }
@@ -284,6 +289,16 @@ export class Registration {
   private accept(data: InstanceData): void {
     this.accepted = data;
     this.connection.consumer.onRegistered(this, data);
+    this.checkAddress(data.address);
+  }
+
+  /** The cluster accepts almost any address, because programs may rely on that. */
+  private checkAddress(address: string): void {
+    if (address === this.checkedAddress) return;
+    this.checkedAddress = address;
+    if (isValidAddress(address)) return;
+    const message = `the address ${JSON.stringify(address)} is not a host name or an IP address, so consumers may fail to connect; register only the host, without a scheme, port or path`;
+    this.warn(message, { code: 'QUORATE_INVALID_ADDRESS' });
   }
 
   private keep({ lease, ttlMs }: Grant): void {
@@ -310,14 +325,17 @@ export class Registration {
   }
 
   /** Logs a problem. If the application would not hear of it otherwise, it also becomes a process warning. */
-  private warn(message: string, { error, isHandled = false }: { error?: string; isHandled?: boolean } = {}): void {
+  private warn(
+    message: string,
+    { error, isHandled = false, code = lostCode }: { error?: string; isHandled?: boolean; code?: string } = {},
+  ): void {
     const { namespace, service, id } = this.data;
     const { log } = this.connection.ring;
     log.warn({ namespace, service, id, ...(error !== undefined && { error }) }, message);
-    if (isHandled || log !== silentLog || this.options?.onStateChange) return;
+    if (isHandled || log !== silentLog || (code === lostCode && this.options?.onStateChange)) return;
     process.emitWarning(`${namespace}/${service}/${id}: ${message}${error ? `: ${error}` : ''}`, {
       type: 'QuorateWarning',
-      code: 'QUORATE_REGISTRATION_LOST',
+      code,
     });
   }
 

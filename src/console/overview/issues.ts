@@ -110,6 +110,7 @@ const places: Record<ConditionKind, Place | 'notice' | 'not listed'> = {
   failover: 'not listed',
   'unconfirmed-copies': inServices,
   'region-sync': () => ({ area: 'services', href: '/services', action: 'View services' }),
+  'instance-address': inServices,
 };
 
 /** The member may be newer than this console. */

@@ -22,6 +22,7 @@ import { ReadFailure } from '../ui/notice.js';
 import { Steady } from '../ui/steady.js';
 import { Time } from '../ui/time.js';
 import { useActions } from './actions.js';
+import { AddressNotice } from './address-notice.js';
 import { Conditions } from './conditions.js';
 import { drainedText, drainText, useDrain } from './drain.js';
 import { EvacuationNotices } from './evacuations.js';
@@ -89,6 +90,7 @@ export function InstanceView({ name, id }: { name: ServiceName; id: string }) {
         )}
       </Head>
       <EvacuationNotices service={name} />
+      <AddressNotice service={name} id={id} />
       {actions.element}
       {weighing && data && <WeightDialog name={name} instance={data.instance} onClose={() => setWeighing(false)} />}
       {!data &&

@@ -13,6 +13,7 @@ import { Head, Section, Tabs } from '../ui/layout.js';
 import { Name } from '../ui/name.js';
 import { ReadFailure } from '../ui/notice.js';
 import { Time } from '../ui/time.js';
+import { AddressNotice } from './address-notice.js';
 import { EvacuationNotices } from './evacuations.js';
 import { ServiceHistory } from './history.js';
 import { incidentOf, isRemoved, lossText } from './incident.js';
@@ -83,6 +84,7 @@ export function ServiceView({ name }: { name: ServiceName }) {
       {head}
 
       <EvacuationNotices service={name} />
+      <AddressNotice service={name} />
       <Tabs label="Service" tabs={tabs} />
       {view === 'settings' && <FreezeNotices namespace={name.namespace} />}
       {view === 'subscribers' ? (

@@ -12,16 +12,21 @@ import type { Calls } from '../call/calls.js';
 import { type ClusterSurvey, localClusterState } from '../peer-query/cluster-survey.js';
 import { localAlarms, localHealth } from '../peer-query/local-status.js';
 import type { ServiceIndex } from '../registry/service-index.js';
+import { InvalidAddresses } from './address-facts.js';
 import { changeFacts } from './change-facts.js';
 import { credentialFacts } from './credential-facts.js';
 import { syncFacts } from './sync-facts.js';
 
 export class Conditions {
+  private readonly addresses: InvalidAddresses;
+
   constructor(
     private readonly calls: Calls,
     private readonly survey: ClusterSurvey,
     private readonly index: ServiceIndex,
-  ) {}
+  ) {
+    this.addresses = new InvalidAddresses(index);
+  }
 
   /** @throws QuorateError NO_QUORUM if this member has no data, because its list would wrongly be empty */
   async list(call: Access): Promise<ClusterCondition[]> {
@@ -31,6 +36,7 @@ export class Conditions {
     const [{ cluster, isLed, credentials }] = await Promise.all([
       this.survey.read(),
       needsIndex && this.index.current(),
+      this.addresses.load(),
     ]);
     const { caller, permissions, machine } = call;
     const { tokens, clientCertificates } = credentialFacts(this.calls, credentials);
@@ -42,6 +48,7 @@ export class Conditions {
       clientCertificates: clientCertificates.filter(({ name }) => permissions.isAdmin || name === user?.name),
       ...changeFacts(machine, permissions),
       syncs: syncFacts(machine, needsIndex ? this.index : undefined, permissions),
+      addresses: this.addresses.facts(permissions),
     };
     return findConditions(facts, wallNow());
   }
@@ -51,11 +58,13 @@ export class Conditions {
     const { calls, index } = this;
     const { machine, leadsSinceMs } = calls.replica;
     const hasIndex = leadsSinceMs !== undefined && index.use().revision > 0;
+    this.addresses.start();
     const facts: Facts = {
       cluster: this.ownView(),
       ...credentialFacts(calls),
       ...changeFacts(machine, Permissions.all),
       syncs: syncFacts(machine, hasIndex ? index : undefined, Permissions.all),
+      addresses: this.addresses.facts(Permissions.all),
     };
     const found = findConditions(facts, wallNow());
     const kinds = Object.keys(conditionTypes)

@@ -128,6 +128,17 @@ describe('a registration', () => {
     return messages;
   }
 
+  test('causes one process warning about an invalid address, even with a listener', async () => {
+    const warnings = warningsAbout('url');
+    const data = { ...instance, id: 'url', address: 'http://127.0.0.1' };
+    const registration = await cluster.client().registry.register(data, { ttlMs, onStateChange() {} });
+    leases.clear();
+    await until('it has re-registered', () => registration.state === 'reregistered');
+    await registration.update({ weight: 5 });
+    await registration.close();
+    expect(warnings).toEqual([expect.stringContaining('"http://127.0.0.1" is not a host name or an IP address')]);
+  });
+
   test('causes a process warning when it is lost, unless the application has a logger or a listener', async () => {
     const warnings = ['default', 'logged', 'heard'].map(warningsAbout);
     const all = await Promise.all([

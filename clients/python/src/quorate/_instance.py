@@ -1,3 +1,4 @@
+import ipaddress
 import os
 import re
 from collections.abc import Mapping
@@ -32,6 +33,18 @@ class Instance:
     def authority(self) -> str:
         """The host:port for a URL."""
         return f"[{self.address}]:{self.port}" if ":" in self.address else f"{self.address}:{self.port}"
+
+
+def is_valid_address(address: str) -> bool:
+    """Returns True for a host name or an IP address, and False for a URL or a host with a port, for example."""
+    host = re.sub(r"^\[(.*)\]$", r"\1", address) if ":" in address else address.removesuffix(".")
+    if ":" not in host and not re.fullmatch(r"[0-9.]+", host):
+        return all(re.fullmatch(r"(?!-)[\w\x80-\U0010ffff-]+(?<!-)", label) for label in host.split("."))
+    try:
+        ipaddress.ip_address(host)
+    except ValueError:
+        return False
+    return True
 
 
 def check_name(name: str) -> str:

@@ -10,7 +10,7 @@ from urllib.parse import quote
 
 from ._channel import TIMEOUT_SECONDS, Channel
 from ._errors import QuorateError, Retries, failure_of, log
-from ._instance import Instance, check_name
+from ._instance import Instance, check_name, is_valid_address
 from ._process import RECHECK_SECONDS
 from ._threads import Task
 
@@ -52,6 +52,13 @@ class Registration:
         if lease:
             self._is_settled.set()
         self._is_stopped = threading.Event()
+        if not is_valid_address(instance.address):
+            log.warning(
+                '%s: the address "%s" is not a host name or an IP address, so consumers may fail to connect; '
+                "register only the host, without a scheme, port or path",
+                self._name,
+                instance.address,
+            )
         self._task = Task("registration", self._run)
 
     def abandon(self) -> None:

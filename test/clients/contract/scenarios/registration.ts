@@ -28,6 +28,24 @@ export const registration: readonly Scenario[] = [
     },
   },
   {
+    name: 'warns about an address that is not a host, and registers it',
+    covers: ['not a host name or an IP address'],
+    after: { libraries: '0.7.0' },
+    async run(s) {
+      const warning = /WARN.*not a host name or an IP address/;
+      for (const address of ['http://127.0.0.1', '127.0.0.1:8080']) {
+        const program = await s.start({ service: s.web, env: { QUORATE_ADDRESS: address } });
+        await program.run('register');
+        await program.untilLogged(warning);
+        assert.equal((await s.untilRegistered(program)).address, address);
+      }
+      const program = await s.start({ service: s.web, env: { QUORATE_ADDRESS: '::1' } });
+      await program.run('register');
+      await s.untilRegistered(program);
+      assert.doesNotMatch(program.log(), warning);
+    },
+  },
+  {
     name: 'registers in the background if no member responds',
     covers: ['retries in the background'],
     async run(s) {

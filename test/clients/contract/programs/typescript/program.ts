@@ -68,7 +68,7 @@ const commands: Omit<Handlers, 'resume'> = {
   connect({ service: name = '/', id, endpoints, token, cacheDir }) {
     const [[namespace, service], port] = [split(name), Number(env.PORT)];
     const details = id ? { id, weight: 7, metadata: { tier: 'gold' } } : { id: `127.0.0.1-${port}` };
-    me = { namespace, service, address: '127.0.0.1', port, ...details };
+    me = { namespace, service, address: env.QUORATE_ADDRESS ?? '127.0.0.1', port, ...details };
     [picker, registration] = [undefined, undefined];
     // Up to 0.5.0, the client does not read QUORATE_ENDPOINTS.
     client = connect({ endpoints: endpoints ?? env.EXPLICIT_ENDPOINTS, token, cacheDir, log });

@@ -1,6 +1,8 @@
 package io.quorate.client;
 
 import java.net.URI;
+import java.net.URISyntaxException;
+import java.util.Arrays;
 import java.util.Map;
 
 /** An instance of the service "namespace/name". An empty ID becomes one made of the address and port. */
@@ -24,5 +26,22 @@ public record Instance(String service, String id, String address, int port, Stri
   public URI uri(String path) {
     String host = address.contains(":") ? "[" + address + "]" : address;
     return URI.create("http://" + host + ":" + port + (path.startsWith("/") ? "" : "/") + path);
+  }
+
+  /** Returns true for a host name or an IP address, and false for a URL or a host with a port, for example. */
+  boolean hasValidAddress() {
+    if (address.contains(":")) {
+      try {
+        // Unlike InetAddress, URI never looks up a name. It allows fewer characters in a zone ID than systems do.
+        String host = address.replaceFirst("^\\[(.*)]$", "$1").replaceFirst("%[\\w.-]+$", "");
+        return new URI("//[" + host + "]").getHost().length() == host.length() + 2;
+      } catch (URISyntaxException e) {
+        return false;
+      }
+    }
+    String[] labels = address.replaceFirst("\\.$", "").split("\\.", -1);
+    boolean isNumeric = address.matches("[\\d.]+");
+    String label = isNumeric ? "25[0-5]|(2[0-4]|1\\d|[1-9])?\\d" : "(?!-)[\\w\\P{ASCII}-]+(?<!-)";
+    return (!isNumeric || labels.length == 4) && Arrays.stream(labels).allMatch(each -> each.matches(label));
   }
 }

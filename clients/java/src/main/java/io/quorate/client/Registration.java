@@ -60,6 +60,10 @@ final class Registration {
     path = "services/" + encode(Subscription.checkName(instance.service())).replace("%2F", "/") + "/instances/"
         + encode(instance.id());
     retries = new Retries(name);
+    if (!instance.hasValidAddress()) {
+      LOG.log(Level.WARNING, name + ": the address \"" + instance.address() + "\" is not a host name or an IP address, "
+          + "so consumers may fail to connect; register only the host, without a scheme, port or path");
+    }
     thread = Retries.start("registration", this::run);
   }
 

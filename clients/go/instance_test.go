@@ -1,0 +1,21 @@
+package quorate
+
+import (
+	"strings"
+	"testing"
+)
+
+func TestOnlyHostNamesAndIPAddressesAreValid(t *testing.T) {
+	for want, addresses := range map[bool]string{
+		true: `10.0.0.5 localhost web-1.prod.svc. my_host münchen.example
+			::1 [::1] 2001:DB8::80 ::ffff:10.0.0.5 fe80::1%eth0`,
+		false: `http://10.0.0.5 10.0.0.5:8080 web:80 [::1]:80 http://[::1] 10.0.0.5:80:80 :80
+			web/api 10.0.0.0/8 me@web 10.0.0.256 8080 a..b -web [web] $HOST`,
+	} {
+		for _, address := range strings.Fields(addresses) {
+			if got := isValidAddress(address); got != want {
+				t.Errorf("isValidAddress(%q) = %v", address, got)
+			}
+		}
+	}
+}

@@ -1,0 +1,17 @@
+import unittest
+
+from quorate._instance import is_valid_address
+
+VALID = """
+    10.0.0.5 localhost web-1.prod.svc. my_host münchen.example
+    ::1 [::1] 2001:DB8::80 ::ffff:10.0.0.5 fe80::1%eth0
+"""
+INVALID = """
+    http://10.0.0.5 10.0.0.5:8080 web:80 [::1]:80 http://[::1] 10.0.0.5:80:80 :80
+    web/api 10.0.0.0/8 me@web 10.0.0.256 8080 a..b -web [web] $HOST
+"""
+
+
+class AddressTest(unittest.TestCase):
+    def test_only_host_names_and_ip_addresses_are_valid(self):
+        self.assertEqual([each for each in (VALID + INVALID).split() if is_valid_address(each)], VALID.split())
