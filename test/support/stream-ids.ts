@@ -2,11 +2,14 @@ import http2, { type ClientHttp2Session } from 'node:http2';
 import { onTestFinished, vi } from 'vitest';
 import { maxStreamId } from '../../src/net/grpc/frames.js';
 
-/** Records the HTTP/2 sessions that grpc-js opens in this test. The returned function lists them, oldest first. */
-export function recordSessions(): () => ClientHttp2Session[] {
+/** Records the HTTP/2 sessions that grpc-js opens to an address. The returned function lists them, oldest first. */
+export function recordSessions(address: string): () => ClientHttp2Session[] {
   const connect = vi.spyOn(http2, 'connect');
   onTestFinished(() => connect.mockRestore());
-  return () => connect.mock.results.flatMap((result) => (result.type === 'return' ? [result.value] : []));
+  return () =>
+    connect.mock.results.flatMap((result, at) =>
+      result.type === 'return' && connect.mock.calls[at]?.[0] === `http://${address}` ? [result.value] : [],
+    );
 }
 
 /** Ages a session until it can open only this many more streams. */

@@ -9,13 +9,17 @@ import { leaveStreams, recordSessions } from '../../support/stream-ids.js';
 import { until } from '../../support/until.js';
 import { call, echo, hello, serve } from './http2-server.js';
 
+/** A busy host must not make the client reconnect. */
+const tuning = { ...defaultTuning, membersMs: Number.POSITIVE_INFINITY, pingTimeoutMs: 60_000 };
+
 it.each([
   ['the member retires the connection', 1_000],
   ['a burst uses up the IDs first', 3],
 ])('no call, watch or lease fails when %s', async (_when, left) => {
   const api = await startApi();
-  const sessions = recordSessions();
-  const client = connectWith({ endpoints: `127.0.0.1:${api.server.port}` }, { membersMs: Number.POSITIVE_INFINITY });
+  const endpoints = `127.0.0.1:${api.server.port}`;
+  const sessions = recordSessions(endpoints);
+  const client = connectWith({ endpoints, timeoutMs: 60_000 }, tuning);
   onTestFinished(async () => {
     await client.close();
     await api.stop();
@@ -46,8 +50,8 @@ it.each([
 
 it('reconnects if the server never retires the connection, and reports the call as not sent', async () => {
   const address = await serve(echo);
-  const sessions = recordSessions();
-  const transport = grpcJsTransport(address, undefined, defaultTuning);
+  const sessions = recordSessions(address);
+  const transport = grpcJsTransport(address, undefined, tuning);
   onTestFinished(() => transport.close());
   await call(transport);
   leaveStreams(sessions()[0], 1);

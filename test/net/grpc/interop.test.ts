@@ -91,7 +91,7 @@ describe('grpc-js', () => {
   });
 
   test('moves to a new connection before its stream IDs run out, and keeps its open streams', async () => {
-    const sessions = recordSessions();
+    const sessions = recordSessions(`127.0.0.1:${server.port}`);
     // Without retries, a refused stream would fail its call.
     open({ 'grpc.enable_retries': 0 });
     const mirror = client.makeBidiStreamRequest('/test/Mirror', bytes, bytes);
