@@ -42,7 +42,9 @@ func InstanceFromEnv(service string) Instance {
 }
 
 // Authority returns the host:port for a URL.
-func (i Instance) Authority() string { return net.JoinHostPort(i.Address, strconv.Itoa(i.Port)) }
+func (i Instance) Authority() string {
+	return net.JoinHostPort(bracketed.ReplaceAllString(i.Address, "$1"), strconv.Itoa(i.Port))
+}
 
 func (i Instance) withID() Instance {
 	i.ID = cmp.Or(i.ID, strings.Trim(invalidInID.ReplaceAllString(i.Authority(), "-"), "-"))

@@ -19,3 +19,11 @@ func TestOnlyHostNamesAndIPAddressesAreValid(t *testing.T) {
 		}
 	}
 }
+
+func TestAnIPv6AddressGetsOnePairOfBrackets(t *testing.T) {
+	for _, address := range []string{"::1", "[::1]"} {
+		if got := (Instance{Address: address, Port: 80}).Authority(); got != "[::1]:80" {
+			t.Errorf("the authority of %q is %q", address, got)
+		}
+	}
+}

@@ -1,6 +1,6 @@
 import unittest
 
-from quorate._instance import is_valid_address
+from quorate._instance import Instance, is_valid_address
 
 VALID = """
     10.0.0.5 localhost web-1.prod.svc. my_host münchen.example
@@ -15,3 +15,6 @@ INVALID = """
 class AddressTest(unittest.TestCase):
     def test_only_host_names_and_ip_addresses_are_valid(self):
         self.assertEqual([each for each in (VALID + INVALID).split() if is_valid_address(each)], VALID.split())
+
+    def test_an_ipv6_address_gets_one_pair_of_brackets(self):
+        self.assertEqual([Instance("prod/web", each, 80).authority for each in ("::1", "[::1]")], ["[::1]:80"] * 2)

@@ -260,5 +260,5 @@ export function ticksOf({
 }
 
 export function addressOf({ address, port }: { address: string; port: number }): string {
-  return `${address.includes(':') ? `[${address}]` : address}:${port}`;
+  return `${address.includes(':') && !address.startsWith('[') ? `[${address}]` : address}:${port}`;
 }

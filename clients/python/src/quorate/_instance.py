@@ -32,7 +32,8 @@ class Instance:
     @property
     def authority(self) -> str:
         """The host:port for a URL."""
-        return f"[{self.address}]:{self.port}" if ":" in self.address else f"{self.address}:{self.port}"
+        needs_brackets = ":" in self.address and not self.address.startswith("[")
+        return f"[{self.address}]:{self.port}" if needs_brackets else f"{self.address}:{self.port}"
 
 
 def is_valid_address(address: str) -> bool:

@@ -24,7 +24,7 @@ public record Instance(String service, String id, String address, int port, Stri
 
   /** Returns the HTTP URI of a path on this instance. */
   public URI uri(String path) {
-    String host = address.contains(":") ? "[" + address + "]" : address;
+    String host = address.contains(":") && !address.startsWith("[") ? "[" + address + "]" : address;
     return URI.create("http://" + host + ":" + port + (path.startsWith("/") ? "" : "/") + path);
   }
 
