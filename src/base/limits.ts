@@ -1,7 +1,8 @@
 /**
  * Limits that users can hit, or that depend on each other (asserted at the end of this file). They are defined by
  * subject in `limits/`, and merged into one flat object so that a test can override any of them by name. A limit that
- * only one file needs is defined in that file.
+ * only one file needs is defined in that file. A small member scales the sizes of buffers and caches down, so read
+ * those from `processMemory`.
  */
 import { assert } from './assert.js';
 import { apolloLimits } from './limits/apollo.js';

@@ -5,6 +5,7 @@
 import { type Component, onStop } from '../base/components.js';
 import type { FatalError } from '../base/errors.js';
 import type { Log } from '../base/log.js';
+import type { MemoryReport } from '../base/memory/process-memory.js';
 import { type ConfiguredLimits, callerLimits } from '../base/quotas/caller-limits.js';
 import { parseAddress } from '../base/settings/address.js';
 import type { BasePath } from '../base/settings/base-paths.js';
@@ -49,6 +50,7 @@ import { HealthService } from '../server/grpc/health-service.js';
 import { Readiness } from '../server/grpc/readiness.js';
 import { addReflection } from '../server/grpc/reflection.js';
 import type { HttpServer } from '../server/http/http-server.js';
+import { addMemoryMetrics } from '../server/http/memory-metrics.js';
 import { type SnapshotReport, serveMetrics } from '../server/http/metrics.js';
 import { type IssuerAccess, Issuers } from '../server/issuers/issuers.js';
 import { SingleSignOn } from '../server/issuers/single-sign-on.js';
@@ -127,6 +129,7 @@ export interface ApiOptions {
   /** If set, invalid stored records and missing master keys raise alarms. */
   readonly alarms?: Pick<Alarms, 'set'>;
   readonly peers?: () => TrafficByPeer;
+  readonly memory?: () => MemoryReport;
   /** The password hasher. Only tests override it. */
   readonly hasher?: PasswordHasher;
 }
@@ -303,6 +306,7 @@ function mountMonitoring(mount: Mount, conditions: Conditions): Component {
         conditions.addMetrics(page);
         addEtcdMetrics(page, replica, port.listener.traffic());
         addPeerMetrics(page, mount.peers?.() ?? new Map());
+        if (mount.memory) addMemoryMetrics(page, mount.memory());
         port.addMetrics(page);
       },
     });

@@ -8,10 +8,13 @@ import { ExitCode, FatalError } from '../base/errors.js';
 import type { MemberId } from '../base/ids.js';
 import { limits } from '../base/limits.js';
 import type { Log } from '../base/log.js';
+import type { MemoryPlan } from '../base/memory/budgets.js';
+import { processMemory } from '../base/memory/process-memory.js';
 import { packageVersion } from '../base/package.js';
 import { parseAddress } from '../base/settings/address.js';
 import { SystemCpu } from '../base/system/cpu.js';
 import { heapLimit } from '../base/system/memory.js';
+import { ProcessGauges } from '../base/system/memory-use.js';
 import { isSupervised } from '../base/system/parent-channel.js';
 import { errorMessage } from '../base/thrown.js';
 import { useWallClock } from '../base/wall-clock.js';
@@ -25,7 +28,7 @@ import { LostHosts } from '../protocols/consul/agent/lost-hosts.js';
 import { CheckSource } from '../protocols/consul/checks/check-source.js';
 import { DnsServer } from '../protocols/dns/server.js';
 import { SharedDnsPort } from '../protocols/dns/shared-port.js';
-import { boundsFor } from '../replica/bounds.js';
+import { budgetedBounds } from '../replica/bounds.js';
 import { MemberReplica } from '../replica/replica.js';
 import { Ticker } from '../replica/ticker.js';
 import { GrpcTransport } from '../replica/transport/grpc.js';
@@ -45,6 +48,7 @@ import { divergedError, unrecoverable } from '../storage/lost-data.js';
 import { lastRunOf, markOutdated, notRestoredError } from '../storage/outdated.js';
 import { type Api, assembleApi } from './api.js';
 import { DiskSurvey } from './disk-survey.js';
+import { MemoryMonitor } from './memory-monitor.js';
 import type { StartupState } from './open-member.js';
 import { serveParentReadiness } from './parent-readiness.js';
 import { ResetListener } from './reset-listener.js';
@@ -58,6 +62,8 @@ import { stateAge } from './state-age.js';
 const transferTimeoutMs = 2_500;
 /** How often a member checks that its files still exist: open files can be written long after they were deleted. */
 const filesCheckMs = 5_000;
+/** The longest interval between two checks of a small member's memory. A burst allocates several MiB in this time. */
+const memoryCheckMs = 50;
 /** Raft ticks per heartbeat interval. One tick is the resolution of all timers. */
 const heartbeatTicks = 4;
 
@@ -70,6 +76,7 @@ export interface MemberContext {
   readonly log: Log;
   readonly tls: MemberTls | undefined;
   readonly memoryBudget: MemoryBudget;
+  readonly memoryPlan: MemoryPlan;
   /** How long this member was down before it started. */
   readonly downMs: number;
   /** The opened data directory. */
@@ -112,6 +119,7 @@ export async function assemble(context: MemberContext): Promise<ComponentRunner>
   });
   const checkers = new ConsulCheckers(replica);
   const consulChecks = new CheckSource({ replica, instances, engine: checks, isEligible: checkers.includes, log });
+  const memory = new MemoryMonitor(context.memoryPlan, processMemory, new ProcessGauges(), log);
   const api = assembleApi({
     ...apiSettings(context),
     clusterName: settings.clusterId === replica.clusterId ? settings.clusterName : '',
@@ -124,6 +132,7 @@ export async function assemble(context: MemberContext): Promise<ComponentRunner>
     snapshots: backups?.report,
     alarms: replica.warnings,
     peers: () => transport.traffic(),
+    memory: () => memory.report,
   });
 
   const checkFiles = (): void => void start.store.check().then((repaired) => repaired && log.warn({}, repaired), fail);
@@ -137,6 +146,7 @@ export async function assemble(context: MemberContext): Promise<ComponentRunner>
     onStop(() => backups?.stop()),
     replica,
     audit,
+    memoryChecks(context, memory),
     raftTicks(context, replica),
     leaderTasks(context, replica, audit, api),
     ...api.components,
@@ -221,7 +231,7 @@ async function openReplica(
     cpu: new SystemCpu(),
     comparesClocks: true,
     isReadyForWork,
-    bounds: boundsFor(heapBytes),
+    bounds: budgetedBounds(),
     random: Math.random,
     scheduler: { ...clock, defer: setImmediate, afterResponses: process.nextTick },
     log,
@@ -272,6 +282,11 @@ function apiSettings(context: MemberContext) {
     releases: settings.releases,
     keyFile,
   };
+}
+
+function memoryChecks({ settings }: MemberContext, monitor: MemoryMonitor): Component {
+  const everyMs = Math.min(tickMsOf(settings), memoryCheckMs);
+  return { waitsUntilCurrent: false, periodic: { everyMs, run: () => monitor.tick(clock.now()) } };
 }
 
 function raftTicks({ settings, self, start, fail }: MemberContext, replica: MemberReplica): Component {

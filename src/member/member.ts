@@ -5,8 +5,11 @@ import { readdirSync, statSync } from 'node:fs';
 import path from 'node:path';
 import { ExitCode, FatalError } from '../base/errors.js';
 import type { Log } from '../base/log.js';
+import { processMemory } from '../base/memory/process-memory.js';
+import { allocatorWarning } from '../base/system/allocator.js';
 import { killUnlessExiting } from '../base/system/exit.js';
-import { heapLimit } from '../base/system/memory.js';
+import { availableMemory, heapLimit } from '../base/system/memory.js';
+import { isSupervised } from '../base/system/parent-channel.js';
 import { notifyReady } from '../base/system/service-manager.js';
 import { memberLoadedChannel } from '../base/system/startup-channel.js';
 import { removedMemberAdvice } from '../base/text/removed-member.js';
@@ -15,8 +18,8 @@ import type { Verified } from '../storage/leveldb-files/open-files.js';
 import { assertNotOutdated } from '../storage/outdated.js';
 import { assemble } from './assemble.js';
 import { type Joining, openConfigured, openJoining } from './open-member.js';
-import { holdingOf } from './settings/memory-budget.js';
-import { auditDirectoryOf, type MemberSettings, type Settings } from './settings/settings.js';
+import { holdingOf, overcommitmentOf } from './settings/memory-budget.js';
+import { auditDirectoryOf, type MemberSettings, membersOnHostOf, type Settings } from './settings/settings.js';
 
 /** How long a graceful stop waits for in-flight requests. */
 const stopGraceMs = 2_500;
@@ -64,6 +67,15 @@ export class Member {
   async run(): Promise<ExitCode> {
     const { settings, self, log, fail, onRemoved } = this;
     const memoryBudget = holdingOf(settings.quotaBytes, heapLimit());
+    const memoryPlan = processMemory.start({
+      hostBytes: availableMemory(),
+      // Other members with an address on this host may well have containers of their own.
+      members: isSupervised() ? membersOnHostOf(settings, self).length : 1,
+      heapBytes: heapLimit(),
+      configured: { ...settings.limits, quotaBytes: settings.quotaBytes },
+    });
+    for (const warning of [overcommitmentOf(memoryPlan, settings, heapLimit()), allocatorWarning()])
+      if (warning) log.warn({}, warning);
     const tls = settings.tls && openMemberTls(settings.tls, settings.clusterName, self.name, log);
     assertNotOutdated(self.dataDirectory);
     const downMs = sinceLastWriteMs(self.dataDirectory);
@@ -80,6 +92,7 @@ export class Member {
       log,
       tls,
       memoryBudget,
+      memoryPlan,
       downMs,
       start,
       fail,

@@ -3,6 +3,7 @@
  * rare paths.
  */
 import { limits } from '../base/limits.js';
+import { processMemory } from '../base/memory/process-memory.js';
 import type { PendingWriteBounds } from './writes/pending-writes.js';
 
 export interface ReplicaBounds extends PendingWriteBounds {
@@ -29,13 +30,22 @@ export interface ReplicaBounds extends PendingWriteBounds {
 
 export const replicaBounds: ReplicaBounds = { ...limits, trimEntries: 256, trimBytes: 1024 * 1024, trimPoints: 8 };
 
-/** Shrinks the caches to fit a small heap. */
-export function boundsFor(heapBytes: number): ReplicaBounds {
-  const max = Math.floor(heapBytes / 16);
+/** Returns the bounds of a member. Those of the write queue change while it runs. */
+export function budgetedBounds(): ReplicaBounds {
   return {
     ...replicaBounds,
-    valueCacheBytes: Math.min(replicaBounds.valueCacheBytes, max),
-    recentChangesBytes: Math.min(replicaBounds.recentChangesBytes, max),
-    logTailBytes: Math.max(2 * replicaBounds.inflightBytes, Math.min(replicaBounds.logTailBytes, max)),
+    inflightBytes: processMemory.budget('inflightBytes'),
+    logTailBytes: processMemory.budget('logTailBytes'),
+    valueCacheBytes: processMemory.budget('valueCacheBytes'),
+    recentChangesBytes: processMemory.budget('recentChangesBytes'),
+    get pendingBytes() {
+      return processMemory.budget('pendingBytes');
+    },
+    get queueBytes() {
+      return processMemory.budget('queueBytes');
+    },
+    get forwardBytes() {
+      return processMemory.budget('forwardBytes');
+    },
   };
 }

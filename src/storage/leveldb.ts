@@ -5,6 +5,7 @@ import type { ClassicLevel } from 'classic-level';
 import { Level } from 'level';
 import { assert } from '../base/assert.js';
 import { type FatalError, QuorateError } from '../base/errors.js';
+import { processMemory } from '../base/memory/process-memory.js';
 import { corruption, diskFailure } from './corruption.js';
 import type { Disk, DiskBatch, DiskRecord, DiskSnapshot, DiskUsage, Scan, StartupPage } from './disk.js';
 import { DataFiles } from './leveldb-files/data-files.js';
@@ -19,8 +20,6 @@ import type { Loss, StoreOptions } from './store.js';
 
 const PAGE_RECORDS = 1000;
 
-const WRITE_BUFFER_BYTES = 8 * 1024 * 1024;
-
 const databaseOptions = () => ({
   keyEncoding: 'buffer',
   valueEncoding: 'buffer',
@@ -28,10 +27,8 @@ const databaseOptions = () => ({
   // 10-50 µs and uses less memory, while writes cost the same. The tradeoff is disk space: text would compress to a
   // quarter.
   compression: false,
-  // Twice the default, which halves the number of tables to compact. More would slow down log replay at startup, and
-  // two memtables can be in memory. The jitter keeps members, which all write the same data, from flushing at the same
-  // time.
-  writeBufferSize: Math.round(WRITE_BUFFER_BYTES * (0.75 + 0.5 * Math.random())),
+  // The jitter keeps members, which all write the same data, from flushing at the same time.
+  writeBufferSize: Math.round(processMemory.budget('memtableBytes') * (0.75 + 0.5 * Math.random())),
   // Four times the default, for a quarter of the index entries. Reads are no slower, as mapped blocks are searched in
   // place.
   blockSize: 16 * 1024,
@@ -227,6 +224,8 @@ export class LevelDisk implements Disk {
 class LevelBatch implements DiskBatch {
   constructor(readonly chained: ReturnType<typeof chainedBatch>) {}
   put(key: Buffer, value: Buffer): void {
+    // The native copy outlives the write, until the batch is garbage collected.
+    processMemory.untrackedBytes += key.length + value.length;
     this.chained.put(key, value);
   }
   del(key: Buffer): void {
@@ -238,14 +237,22 @@ class LevelBatch implements DiskBatch {
 }
 
 class LevelScan implements Scan {
+  private lastPageBytes = 0;
+
   constructor(
     protected readonly disk: LevelDisk,
     private readonly iterator: RecordIterator,
   ) {}
   next(): Promise<readonly DiskRecord[]> {
-    return this.disk.read('read', () => this.iterator.nextv(PAGE_RECORDS));
+    return this.disk.read('read', async () => {
+      const page = await this.iterator.nextv(PAGE_RECORDS);
+      if (page.length > 0) this.lastPageBytes = page.reduce((sum, [key, value]) => sum + key.length + value.length, 0);
+      return page;
+    });
   }
   close(): Promise<void> {
+    // The native iterator keeps a copy of its last page until it is garbage collected.
+    processMemory.untrackedBytes += this.lastPageBytes;
     return this.iterator.close();
   }
 }

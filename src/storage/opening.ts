@@ -1,6 +1,6 @@
 /** Implements open(): checks the directory's identity and completeness, and cleans up after a crash. */
 import { type Index, index, type Term, term } from '../base/ids.js';
-import { limits } from '../base/limits.js';
+import { processMemory } from '../base/memory/process-memory.js';
 import type { Entry, HardState, SnapshotMeta } from '../core/raft/types.js';
 import * as wire from '../wire/proto/gen/internal.js';
 import { clearRange } from './clear-range.js';
@@ -294,7 +294,7 @@ async function readLog(
       bytes += entry.data.length;
       for (
         let oldest = tail[first];
-        oldest && oldest.index <= settled && bytes > limits.logTailBytes && first < tail.length - 1;
+        oldest && oldest.index <= settled && bytes > processMemory.budget('logTailBytes') && first < tail.length - 1;
         oldest = tail[first]
       ) {
         bytes -= oldest.data.length;

@@ -2,6 +2,7 @@
 
 import { type ChildProcess, spawn } from 'node:child_process';
 import { packageFile } from '../base/package.js';
+import { missingAllocatorVariables } from '../base/system/allocator.js';
 import { memberGcFlags, withHeap } from '../base/system/memory.js';
 import { type ReadyResponse, readyQuery, stopRequest, supervisedVariable } from '../base/system/parent-channel.js';
 import { platform } from '../base/system/platform.js';
@@ -44,7 +45,7 @@ export class MemberProcess {
   ) {
     this.child = spawn(program, args, {
       cwd,
-      env: { ...process.env, ...env, ...(supervised && { [supervisedVariable]: '1' }) },
+      env: { ...process.env, ...env, ...(supervised && { [supervisedVariable]: '1', ...missingAllocatorVariables() }) },
       stdio: supervised ? ['ignore', 'pipe', 'pipe', 'ipc'] : ['ignore', 'pipe', 'pipe'],
       detached: supervised,
     });

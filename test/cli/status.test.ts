@@ -48,6 +48,7 @@ function member(name: string, leader: string, term = 3): MemberView {
     recentSyncMs: 0,
     cpu: null,
     memoryLimitBytes: 0,
+    memory: null,
     certificateEndMs: 0,
     caEndMs: 0,
     xdsAddress: '',

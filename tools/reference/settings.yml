@@ -80,7 +80,8 @@ quota: auto
 #   # Default: auto (1GiB, or less on a disk under 3GiB)
 #   warning: auto
 
-# Limits on the resources that clients can use on a member (docs/operations/tuning.md).
+# Limits on the resources that clients can use on a member (docs/operations/tuning.md). A member with less than 2GiB
+# of memory may have smaller defaults (docs/reference/memory-and-disk.md).
 # limits:
 #   # Memory for partly received requests, across all protocols.
 #   # Default: auto (a quarter of the V8 heap, at most 256MiB)

@@ -58,8 +58,8 @@ export interface EvictionPolicy {
   readonly stalledMs: number;
   /** Whether small buffers may also evict buffers that have not stalled. */
   readonly favorsSmall?: boolean;
-  /** Above this total, any buffer can be evicted, stalled or not. */
-  readonly ceilingBytes?: number;
+  /** Above this multiple of the budget, any buffer can be evicted, stalled or not. */
+  readonly ceiling?: number;
 }
 
 export class BufferBudget {
@@ -69,7 +69,7 @@ export class BufferBudget {
   private newest: Reservation | undefined;
 
   constructor(
-    readonly maxBytes: number,
+    public maxBytes: number,
     private readonly policy: EvictionPolicy,
     private readonly now = () => performance.now(),
   ) {}
@@ -124,11 +124,12 @@ export class BufferBudget {
   }
 
   private evict(spared: Reservation | undefined, isUrgent = false): boolean {
-    const { stalledMs, ceilingBytes = Number.POSITIVE_INFINITY } = this.policy;
+    const { stalledMs, ceiling = Number.POSITIVE_INFINITY } = this.policy;
     while (this.bytes > this.maxBytes) {
       const victim = this.oldest === spared ? spared?.newer : this.oldest;
       if (!victim) return false;
-      if (!isUrgent && this.bytes <= ceilingBytes && this.now() - victim.progressAt < stalledMs) return false;
+      if (!isUrgent && this.bytes / ceiling <= this.maxBytes && this.now() - victim.progressAt < stalledMs)
+        return false;
       victim.release();
       victim.onEvicted();
     }

@@ -77,6 +77,11 @@ export const clusterLimits = {
   forwardCommands: 1_000,
   /** Maximum reads waiting for a read index or for a specific revision. */
   pendingReads: 50_000,
+  /**
+   * LevelDB's write buffer. Twice its default, which halves the number of tables to compact. More would slow down log
+   * replay at startup.
+   */
+  memtableBytes: 8 * MiB,
   /** Size of the in-memory cache of current values. */
   valueCacheBytes: 64 * MiB,
   /**

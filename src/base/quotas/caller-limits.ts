@@ -1,9 +1,8 @@
 /** Limits on the memory that clients can make a member use: the `limits` section of cluster.yml. */
 import { limits } from '../limits.js';
-import { heapLimit } from '../system/memory.js';
+import { processMemory } from '../memory/process-memory.js';
 
 const KiB = 1024;
-const MiB = 1024 * KiB;
 
 export interface CallerLimits {
   /** Total size of partially received requests, across all connections and protocols. */
@@ -34,15 +33,18 @@ export interface CallerLimits {
 /** Limits from the settings. An undefined limit takes its default. */
 export type ConfiguredLimits = { readonly [Name in keyof CallerLimits]?: number | undefined };
 
-/** Fills in the defaults, some of which scale with V8's heap limit. */
-export function callerLimits(configured: ConfiguredLimits = {}, heapBytes = heapLimit()): CallerLimits {
-  const heapShare = (divisor: number) => Math.floor(heapBytes / divisor / MiB) * MiB;
+/** Fills in the defaults. Those of the buffers shrink while the member is short of memory. */
+export function callerLimits(configured: ConfiguredLimits = {}): CallerLimits {
   return {
-    requestBufferBytes: configured.requestBufferBytes ?? Math.min(256 * MiB, heapShare(4)),
-    responseBufferBytes: configured.responseBufferBytes ?? heapShare(4),
-    gatewayResponseBytes: configured.gatewayResponseBytes ?? Math.min(256 * MiB, heapShare(32)),
+    get requestBufferBytes() {
+      return configured.requestBufferBytes ?? processMemory.budget('requestBufferBytes');
+    },
+    get responseBufferBytes() {
+      return configured.responseBufferBytes ?? processMemory.budget('responseBufferBytes');
+    },
+    gatewayResponseBytes: configured.gatewayResponseBytes ?? processMemory.budget('gatewayResponseBytes'),
     requestElements: configured.requestElements ?? 50_000,
-    watchMemoryBytes: configured.watchMemoryBytes ?? heapShare(4),
+    watchMemoryBytes: configured.watchMemoryBytes ?? processMemory.budget('watchMemoryBytes'),
     consulRecordBytes: configured.consulRecordBytes ?? 128 * KiB,
     zookeeperRequestBytes: configured.zookeeperRequestBytes ?? limits.zookeeperRequestBytes,
     zookeeperReplyBytes: configured.zookeeperReplyBytes ?? limits.zookeeperReplyBytes,

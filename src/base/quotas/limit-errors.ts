@@ -1,9 +1,10 @@
 /**
  * Errors for requests that exceed the `limits` section of cluster.yml. Each names its setting in the message and in
- * `metadata.limit`.
+ * `metadata.limit`. Creating one for a full budget counts as a rejection.
  */
 import { mebibytes } from '../bytes.js';
 import { QuorateError } from '../errors.js';
+import { processMemory } from '../memory/process-memory.js';
 
 export function tooManyElements(maxElements: number): QuorateError {
   const limit = 'limits.requestElements';
@@ -12,6 +13,7 @@ export function tooManyElements(maxElements: number): QuorateError {
 }
 
 export function requestBuffersFull(maxBytes: number): QuorateError {
+  processMemory.onRejected('requestBufferBytes');
   return overloaded(
     `partially received requests exceed ${mebibytes(maxBytes)} on this member`,
     'limits.requestBuffers',
@@ -19,10 +21,12 @@ export function requestBuffersFull(maxBytes: number): QuorateError {
 }
 
 export function responseBuffersFull(maxBytes: number): QuorateError {
+  processMemory.onRejected('responseBufferBytes');
   return overloaded(`unread responses exceed ${mebibytes(maxBytes)} on this member`, 'limits.responseBuffers');
 }
 
 export function watchMemoryFull(maxBytes: number): QuorateError {
+  processMemory.onRejected('watchMemoryBytes');
   const problem = `watches and open requests have used up this caller's share of ${mebibytes(maxBytes)} on this member`;
   return overloaded(problem, 'limits.watchMemory');
 }

@@ -4,6 +4,9 @@ import { getHeapStatistics } from 'node:v8';
 
 const MiB = 1024 * 1024;
 
+/** From this size on, no budget is scaled down. A host with 2 GiB reports less, because the kernel takes some. */
+export const fullSizeMemoryBytes = 1_792 * MiB;
+
 /** Share of a member's memory given to the V8 heap. The rest is for buffers, the database and the OS page cache. */
 const heapShare = 0.6;
 /** The minimum heap size that a member needs to start. */

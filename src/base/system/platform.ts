@@ -31,6 +31,8 @@ export const platform = {
   hasProcFs: isLinux && existsSync('/proc/self/stat'),
   /** How late a timer can fire on an idle host. Windows rounds timers up to its clock tick of 15.6 ms. */
   timerSlackMs: isWindows ? 17 : 3,
+  /** glibc's malloc reads settings from the environment. Other C libraries on Linux ignore them. */
+  hasMallocVariables: isLinux,
   nohupRedirectsStdin: isLinux,
   defaultEditor: isWindows ? 'notepad' : 'vi',
   urlOpener: isWindows ? 'explorer' : process.platform === 'darwin' ? 'open' : 'xdg-open',

@@ -2,6 +2,7 @@ import { isIP } from 'node:net';
 import { Command, InvalidArgumentError, Option } from 'commander';
 import { ExitCode, FatalError } from '../../base/errors.js';
 import { formatAddress } from '../../base/settings/address.js';
+import { restartWithAllocatorVariables } from '../../base/system/allocator.js';
 import { drainFileRequests, killUnlessExiting } from '../../base/system/exit.js';
 import { isSupervised } from '../../base/system/parent-channel.js';
 import { requestTermination } from '../../base/system/termination-signals.js';
@@ -94,6 +95,7 @@ Examples:
       const { name, join, joinFile } = options;
       if (joinFile === undefined && name === undefined)
         command.error("error: required option '--name <name>' not specified");
+      restartWithAllocatorVariables();
       stopWithParent();
       // Loaded lazily to keep other commands fast.
       const { runMember } = await import('../../member/start-member.js');

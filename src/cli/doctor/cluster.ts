@@ -16,6 +16,7 @@ import {
   finding,
   stateOf,
 } from './findings.js';
+import { checkMemberMemory } from './memory.js';
 
 /** Long enough to span many heartbeats, even with slow timers. */
 const idleTimeoutMs = 10_000;
@@ -148,7 +149,7 @@ function examineMember(
   status: MemberStatus,
   requiresTls: boolean,
 ): Finding[] {
-  const { name, openFilesLimit, memoryLimitBytes, quotaBytes, certificateEndMs, caEndMs } = status;
+  const { name, openFilesLimit, quotaBytes, certificateEndMs, caEndMs } = status;
   const isPartitioned = status.leaderId === 0 || status.leaderContactAgeMs > idleTimeoutMs;
   const ports = `responds at ${address} ${isPartitioned ? 'but has no contact with a leader' : 'and is in contact with the leader'}`;
   const isPlain = clockOffsetMs !== undefined && certificateEndMs === 0;
@@ -174,14 +175,7 @@ function examineMember(
     status.diskFreeBytes > 0 && checkFreeSpace(status),
     clockOffsetMs !== undefined && checkClock(name, clockOffsetMs),
     openFilesLimit > 0 && checkOpenFiles(name, openFilesLimit),
-    memoryLimitBytes > 0 &&
-      checkMemory(
-        name,
-        'the process uses',
-        status.memoryBytes,
-        memoryLimitBytes,
-        'give its host or container more memory',
-      ),
+    ...checkMemberMemory(status),
     quotaBytes > 0 &&
       status.quotaMember === name &&
       checkMemory(

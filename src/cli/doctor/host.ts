@@ -5,6 +5,7 @@ import { existsSync, fdatasyncSync, writeSync } from 'node:fs';
 import { open, rm, statfs } from 'node:fs/promises';
 import path from 'node:path';
 import { silentLog } from '../../base/log.js';
+import { minMemoryBytes } from '../../base/memory/budgets.js';
 import { minNodeVersion } from '../../base/package.js';
 import { formatAddress, parseAddress } from '../../base/settings/address.js';
 import { nacosGrpcAddress } from '../../base/settings/nacos-ports.js';
@@ -31,7 +32,6 @@ import {
 
 /** Names the local host in the `of` field of the JSON output. Scripts may match on this string. */
 export const thisHost = 'this machine';
-const memberBytes = 256 * MiB;
 const maxSyncs = 50;
 const maxSyncTestMs = 1_000;
 
@@ -63,7 +63,7 @@ export async function examineHost(settings: Settings, stopped: readonly MemberSe
     checkMemory(
       thisHost,
       `${counted(stopped.length, 'member')} would need`,
-      stopped.length * memberBytes,
+      stopped.length * minMemoryBytes,
       availableMemory(),
       'add memory, or run fewer members on this host',
     ),

@@ -272,6 +272,7 @@ const legacyStatusDefaults: Partial<StatusResponse> = {
   syncMeanMs: 0,
   openFilesLimit: 0,
   memoryLimitBytes: 0,
+  memory: null,
   certificateEndMs: 0,
   caEndMs: 0,
   xdsAddress: '',

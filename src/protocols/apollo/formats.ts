@@ -7,7 +7,7 @@ import { QuorateError } from '../../base/errors.js';
 import { propertiesLines } from '../../base/formats/assignments.js';
 import { propertiesText } from '../../base/formats/properties-text.js';
 import { jsonList } from '../../base/json/json-pieces.js';
-import { limits } from '../../base/limits.js';
+import { processMemory } from '../../base/memory/process-memory.js';
 import { decodeTextFile } from '../../base/system/text-file.js';
 import { type ConfigVersion, fullName } from '../../core/model/config-keys.js';
 import type { LongWork } from '../../server/call/long-work.js';
@@ -38,7 +38,7 @@ export function mediaTypeOf(format: Format, [source]: Sources): string {
 
 export class Contents {
   /** Each app has a share. */
-  private readonly bodies = new FairTable<Buffer>(() => limits.apolloCacheBytes);
+  private readonly bodies = new FairTable<Buffer>(() => processMemory.budget('apolloCacheBytes'));
   private readonly jobs: SharedJobs<Buffer>;
 
   constructor(

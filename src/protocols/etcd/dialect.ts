@@ -1,4 +1,5 @@
 import { limits } from '../../base/limits.js';
+import { processMemory } from '../../base/memory/process-memory.js';
 import type { Dialect } from '../../server/call/dialect.js';
 import { leaseService } from '../../wire/proto/gen/etcd.js';
 import { etcdError, etcdStatusOf } from './errors.js';
@@ -19,6 +20,8 @@ export const etcdDialect: Dialect = {
     if (reason !== 'NO_QUORUM' || !leaderForwardedPaths.includes(path)) return undefined;
     return replica.status().leader === undefined ? etcdError('NoLeader') : undefined;
   },
-  maxResponseBytes: limits.etcdResponseBytes,
+  get maxResponseBytes() {
+    return processMemory.budget('etcdResponseBytes');
+  },
   waitMs: limits.etcdWaitMs,
 };

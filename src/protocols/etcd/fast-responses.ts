@@ -4,7 +4,7 @@
  */
 
 import { type LeaseId, NO_LEASE, type Revision } from '../../base/ids.js';
-import { limits } from '../../base/limits.js';
+import { processMemory } from '../../base/memory/process-memory.js';
 import type { RangeResult } from '../../core/machine/types.js';
 import { publicValue } from '../../core/model/check-secrets.js';
 import type { KeyVersion } from '../../core/model/key-version.js';
@@ -75,7 +75,7 @@ export class RangeResponseEncoder {
   next(): Buffer | undefined {
     if (!this.writer) {
       if (!this.measure()) return undefined;
-      checkResponseSize(this.total, limits.etcdResponseBytes, 'limit');
+      checkResponseSize(this.total, processMemory.budget('etcdResponseBytes'), 'limit');
       this.writer = new WireWriter(this.total);
       writeHeader(this.writer, this.header);
     }

@@ -3,6 +3,7 @@ import { present } from '../../base/assert.js';
 import { QuorateError } from '../../base/errors.js';
 import type { Key, Revision } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
+import { processMemory } from '../../base/memory/process-memory.js';
 import { arrange, beforeArranging, isPlain, sizeOf } from '../../core/machine/kv/range.js';
 import type { StateMachine } from '../../core/machine/state-machine.js';
 import type { RangeQuery, RangeResult } from '../../core/machine/types.js';
@@ -34,7 +35,7 @@ export function readRange(
     if (step) return step();
     try {
       const last = pages.next(current);
-      checkResponseSize(pages.bytes, limits.etcdResponseBytes, 'limit');
+      checkResponseSize(pages.bytes, processMemory.budget('etcdResponseBytes'), 'limit');
       call.reserveResponse(pages.bytes);
       if (!last) return false;
       step = respond(pages.result, pages.current);

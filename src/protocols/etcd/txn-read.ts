@@ -3,7 +3,7 @@
 import { StepMeter, type Steps } from '../../base/async/steps.js';
 import { QuorateError } from '../../base/errors.js';
 import type { Revision } from '../../base/ids.js';
-import { limits } from '../../base/limits.js';
+import { processMemory } from '../../base/memory/process-memory.js';
 import type {
   Operation,
   OperationResult,
@@ -75,7 +75,7 @@ class RangeFiller {
     const pages = pagesOf(query.revision > 0 ? query : { ...query, revision }, revision);
     for (;;) {
       const isLast = pages.next(call.machine);
-      checkResponseSize(this.bytes + pages.bytes, limits.etcdResponseBytes, 'limit');
+      checkResponseSize(this.bytes + pages.bytes, processMemory.budget('etcdResponseBytes'), 'limit');
       call.reserveResponse(this.bytes + pages.bytes);
       if (isLast) break;
       yield;

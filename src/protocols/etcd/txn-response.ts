@@ -1,7 +1,7 @@
 /** A hand-written encoder for TxnResponse, like those in fast-responses.ts. */
 import { unreachable } from '../../base/assert.js';
 import type { Revision } from '../../base/ids.js';
-import { limits } from '../../base/limits.js';
+import { processMemory } from '../../base/memory/process-memory.js';
 import type { OperationResult, TxnResult } from '../../core/machine/types.js';
 import type { KeyVersion } from '../../core/model/key-version.js';
 import type { Member } from '../../server/call/access.js';
@@ -41,7 +41,7 @@ export function encodeTxnResponse(result: TxnResult, replica: Member, after: Rev
   const header = headerOf(replica, after);
   const responses = measure(result, { now: changes(result) ? after - 1 : after, after });
   const length = sectionSize(header.length) + bodyLength(result, responses);
-  checkResponseSize(length, limits.etcdResponseBytes);
+  checkResponseSize(length, processMemory.budget('etcdResponseBytes'));
   const writer = new WireWriter(length);
   writeHeader(writer, header);
   writeBody(writer, result, responses);

@@ -4,6 +4,7 @@ import { assert } from '../../base/assert.js';
 import { asBuffer } from '../../base/bytes.js';
 import { reasons } from '../../base/errors.js';
 import { limits } from '../../base/limits.js';
+import { processMemory } from '../../base/memory/process-memory.js';
 import { denied } from '../../core/machine/auth/errors.js';
 import { asError, forDisplay } from '../../core/machine/failure.js';
 import type { BulkFailure, Outcome } from '../../core/machine/types.js';
@@ -21,8 +22,11 @@ import { type BulkRefusalIn, BulkWriteResponse, bulkService } from '../../wire/p
 import type { Message } from '../../wire/proto/schema.js';
 import { type BulkPacket, type LeaseCheck, readPacket, type Substitute } from './bulk-packet.js';
 
-/** Packets with large znodes would overflow the connection's queue before `bulkPackets` of them are in flight. */
-const maxWaitingBytes = limits.bulkPackets * limits.bulkBytes - limits.zookeeperMaxRequestBytes;
+/** Leaves room for the largest packet in the connection's queue, which `bulkPackets` of them could overflow. */
+function maxWaitingBytes(): number {
+  const queueBytes = processMemory.budget('queueBytes') - limits.entryBytes;
+  return Math.min(limits.bulkPackets * limits.bulkBytes, queueBytes) - limits.zookeeperMaxRequestBytes;
+}
 
 /** Skips protobuf decoding: `readPacket` parses the raw request bytes. */
 const asBytes: Message<object, Buffer> = {
@@ -141,7 +145,7 @@ class BulkStreamHandler implements BidiHandler<Buffer> {
   /** Backpressure: pauses input while too many packets are in flight or the client is not reading responses. */
   private applyBackpressure(): void {
     const shouldPause =
-      !this.writable || this.waiting.length >= limits.bulkPackets || this.waitingBytes >= maxWaitingBytes;
+      !this.writable || this.waiting.length >= limits.bulkPackets || this.waitingBytes >= maxWaitingBytes();
     if (shouldPause === this.paused || this.closed) return;
     this.paused = shouldPause;
     if (shouldPause) this.call.pause();

@@ -6,6 +6,7 @@ import type { ClusterCondition } from '../../base/conditions/condition.js';
 import { QuorateError } from '../../base/errors.js';
 import type { MemberId } from '../../base/ids.js';
 import { KNOWN_LEVEL } from '../../base/levels.js';
+import type { MemoryReport } from '../../base/memory/process-memory.js';
 import { availableMemory } from '../../base/system/memory.js';
 import { openFilesLimit } from '../../base/system/open-files.js';
 import { need } from '../../core/model/grant.js';
@@ -26,6 +27,7 @@ import {
   type CompactResponseIn,
   clusterService,
   type ListMembersResponseIn,
+  type MemberMemoryIn,
   type MemberSafeguardsIn,
   type RebalanceRequest,
   type RebalanceResponseIn,
@@ -49,6 +51,7 @@ export interface ClusterOptions {
   readonly xds?: XdsAddresses | undefined;
   readonly safeguards: () => MemberSafeguardsIn;
   readonly conditions: Conditions;
+  readonly memory?: () => MemoryReport;
 }
 
 export function serveCluster(table: Handlers, replica: Replica, options: ClusterOptions): void {
@@ -61,6 +64,7 @@ export function serveCluster(table: Handlers, replica: Replica, options: Cluster
         ...status,
         ...hostStatus(replica, tls?.credentials),
         safeguards: safeguards(),
+        memory: options.memory && memoryStatus(options.memory()),
         xdsAddress: xds?.address,
         xdsAdvertised: xds?.advertised,
       })),
@@ -149,6 +153,10 @@ function hostStatus(replica: Replica, credentials: Credentials | undefined): Sta
     certificateEndMs: credentials?.expiresAt.member ?? 0,
     caEndMs: credentials?.expiresAt.ca ?? 0,
   };
+}
+
+function memoryStatus({ usedBytes, limitBytes, recentRejections }: MemoryReport): MemberMemoryIn {
+  return { unreclaimableBytes: usedBytes ?? 0, limitBytes, recentRejections };
 }
 
 interface StateHash {

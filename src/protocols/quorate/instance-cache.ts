@@ -1,5 +1,6 @@
 /** Caches what every watcher of an instance would otherwise compute again: its encoding and its checksum share. */
 import type { Key, Revision } from '../../base/ids.js';
+import { processMemory } from '../../base/memory/process-memory.js';
 import { instanceShare } from '../../base/registry/instance-checksum.js';
 import { owned } from '../../core/machine/kv/values.js';
 import type { KeyVersion } from '../../core/model/key-version.js';
@@ -7,8 +8,7 @@ import { instancePath } from '../../core/model/registry-keys.js';
 import { readInstance } from '../../server/registry/stored-instance.js';
 import { RegistrySnapshot } from '../../wire/proto/gen/quorate.js';
 
-/** A cache is emptied when it is full, which is cheaper than tracking use. Both hold about 50,000 typical instances. */
-const maxEncodedBytes = 16 * 1024 * 1024;
+/** A cache is emptied when it is full, which is cheaper than tracking use. See also `limits.instanceCacheBytes`. */
 const maxShares = 50_000;
 const entryOverheadBytes = 160;
 
@@ -22,7 +22,7 @@ export function snapshotEntryOf(version: KeyVersion): Uint8Array {
   const known = encodings.get(version);
   if (known) return known;
   const entry = owned(RegistrySnapshot.encode({ instances: [readInstance(version)] }));
-  if (encodedBytes >= maxEncodedBytes) {
+  if (encodedBytes >= processMemory.budget('instanceCacheBytes')) {
     encodings = new WeakMap();
     encodedBytes = 0;
   }

@@ -1,4 +1,5 @@
 import { limits } from '../../base/limits.js';
+import { processMemory } from '../../base/memory/process-memory.js';
 import { encodedSize, encodeEnvelope } from './messages.js';
 import type { PeerMessage } from './transport.js';
 
@@ -42,7 +43,7 @@ export class Outbox {
       this.onDropped(message, `is ${size} bytes, over the peer message limit of ${limits.peerMessageBytes}`);
       return;
     }
-    if (this.queuedBytes + this.stream.queuedBytes + size > limits.peerQueueBytes) {
+    if (this.queuedBytes + this.stream.queuedBytes + size > processMemory.budget('peerQueueBytes')) {
       this.onDropped(message, `does not fit in the send queue, which already holds ${this.queuedBytes} bytes`);
       return;
     }

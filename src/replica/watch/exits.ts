@@ -5,6 +5,7 @@
 import { FairMap } from '../../base/collections/fair-map.js';
 import { RecentMap } from '../../base/collections/recent-map.js';
 import { limits } from '../../base/limits.js';
+import { processMemory } from '../../base/memory/process-memory.js';
 import { consumerName } from '../../core/model/consumer.js';
 import type { CallCounts, Exit } from './reports.js';
 import type { Documents, Subscription } from './subscriptions.js';
@@ -64,7 +65,7 @@ export class Exits implements Iterable<ExitHistory> {
     const entry = { subject, address, processes };
     // Names that are used only once have a share of their own, so that they cannot evict a daily job.
     entries.set(key, entry, `${user} ${known.length > 0}`, entryBytes + characterBytes * key.length);
-    while (entries.weight > limits.exitHistoryBytes && entries.oldestOfLargest)
+    while (entries.weight > processMemory.budget('exitHistoryBytes') && entries.oldestOfLargest)
       entries.delete(entries.oldestOfLargest.key);
   }
 

@@ -6,6 +6,7 @@
  */
 import { QuorateError } from '../../base/errors.js';
 import type { Principal } from '../../base/ids.js';
+import { processMemory } from '../../base/memory/process-memory.js';
 import { type CommandQueue, type PendingWrite, UserShare } from './command-queue.js';
 import { RoundRobin } from './round-robin.js';
 
@@ -70,9 +71,13 @@ export class FairQueue {
     if (queue.urgent) return undefined;
     const { queueCommands, queueBytes } = this.bounds;
     if (queue.shedding) return this.shed('wait', queue);
-    if (queue.size >= queueCommands || (queue.size > 0 && queue.cost + bytes > queueBytes))
+    if (queue.size >= queueCommands) return this.shed('connection', queue);
+    if (queue.size > 0 && queue.cost + bytes > queueBytes) {
+      processMemory.onRejected('queueBytes');
       return this.shed('connection', queue);
+    }
     while (this.isFull(bytes)) {
+      if (this.size < this.bounds.pendingCommands) processMemory.onRejected('pendingBytes');
       const victim = this.victimFor(queue);
       if (!victim) return this.shed('member', queue);
       this.displace(victim);

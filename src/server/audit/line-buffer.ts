@@ -1,6 +1,7 @@
 import { Serial } from '../../base/async/serial.js';
 import { limits } from '../../base/limits.js';
 import type { Log } from '../../base/log.js';
+import { processMemory } from '../../base/memory/process-memory.js';
 import { ThrottledLog } from '../../base/throttled-log.js';
 import { type Action, type Actor, entryText, TimeField } from './entry.js';
 import type { AuditWriter } from './writer.js';
@@ -42,7 +43,7 @@ export class LineBuffer {
    * @param entry the serialized entry, from entryText
    */
   add(entry: string): void {
-    if (this.bytes >= limits.auditBufferBytes) {
+    if (this.bytes >= processMemory.budget('auditBufferBytes')) {
       this.drop(1, 'the disk cannot keep up');
       return;
     }

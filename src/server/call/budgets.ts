@@ -15,21 +15,25 @@ export class Budgets {
   readonly streams: BufferBudget;
   readonly calls: CallMemory;
 
-  constructor(limits: CallerLimits) {
+  constructor(private readonly limits: CallerLimits) {
     this.requests = new BufferBudget(limits.requestBufferBytes, { stalledMs: stalledRequestMs, favorsSmall: true });
     this.responses = new BufferBudget(limits.responseBufferBytes, { stalledMs: stalledResponseMs });
     this.streams = new BufferBudget(limits.responseBufferBytes, {
       stalledMs: stalledResponseMs,
-      ceilingBytes: 2 * limits.responseBufferBytes,
+      ceiling: 2,
     });
     this.calls = new CallMemory(limits.watchMemoryBytes);
   }
 
   /**
-   * Evicts the buffers of stalled clients while a memory budget is exceeded. Call it periodically, because buffers that
-   * were added in one burst are too new to count as stalled at the time.
+   * Follows changes of the limits, and evicts the buffers of stalled clients while a budget is exceeded. Call it
+   * periodically, because buffers that were added in one burst are too new to count as stalled at the time.
    */
   evictStalled(): void {
+    const { requestBufferBytes, responseBufferBytes } = this.limits;
+    this.requests.maxBytes = requestBufferBytes;
+    this.responses.maxBytes = responseBufferBytes;
+    this.streams.maxBytes = responseBufferBytes;
     this.responses.makeRoom();
     this.streams.makeRoom();
   }

@@ -10,6 +10,7 @@ import { Serial } from '../../base/async/serial.js';
 import { FairShare, type OwnerPath } from '../../base/collections/fair-share.js';
 import { QuorateError } from '../../base/errors.js';
 import { limits } from '../../base/limits.js';
+import { processMemory } from '../../base/memory/process-memory.js';
 import type { JobInput, JobKind, JobOutput, JobRequest, JobResponse } from '../../content/jobs.js';
 import { JobThread } from './job-thread.js';
 
@@ -71,7 +72,7 @@ export class ContentWorker {
   /** A user may queue only as much in one namespace as is still free, which always leaves room for others. */
   private hasRoom(tenant: OwnerPath, bytes: number): boolean {
     const own = this.memory.loadsOf(tenant).at(-1) ?? 0;
-    const free = limits.contentWaitingBytes - this.memory.load;
+    const free = processMemory.budget('contentWaitingBytes') - this.memory.load;
     return own < free || (own === 0 && bytes <= smallJobBytes);
   }
 

@@ -3,6 +3,7 @@
  * loop that takes the member's CPU from everyone else, so its rejections are delayed.
  */
 import { limits } from '../../base/limits.js';
+import { processMemory } from '../../base/memory/process-memory.js';
 import type { ConnectionUse } from './connection-use.js';
 
 /** Rejections are sent in batches this far apart. */
@@ -43,8 +44,9 @@ export class RejectionDelays {
     const delayMs = Math.min(turnMs - nowMs, maxDelayMs);
     const bytes = overheadBytes + requestBytes;
     const fits =
-      meter.delayedBytes + bytes <= limits.delayedRejectionBytesPerUser &&
-      this.bytes + bytes <= limits.delayedRejectionBytes;
+      meter.delayedBytes + bytes <=
+        Math.min(limits.delayedRejectionBytesPerUser, processMemory.budget('delayedRejectionBytes') / 2) &&
+      this.bytes + bytes <= processMemory.budget('delayedRejectionBytes');
     if (delayMs <= 0 || !fits || this.isStopped) return false;
     const slot = Math.ceil((nowMs + delayMs) / slotMs);
     const batch = this.slots.get(slot) ?? [];

@@ -1,13 +1,10 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { type Revision, revision } from '../../../src/base/ids.js';
+import { limits } from '../../../src/base/limits.js';
 import { Permissions } from '../../../src/core/model/permissions.js';
 import { keyNamed } from '../../../src/protocols/consul/names.js';
 import type { Query } from '../../../src/protocols/consul/queries/blocking.js';
-import {
-  maxCachedBytes,
-  type Requester,
-  SharedResponses,
-} from '../../../src/protocols/consul/queries/shared-responses.js';
+import { type Requester, SharedResponses } from '../../../src/protocols/consul/queries/shared-responses.js';
 import { maxWokenPerTurn, SharedWatches } from '../../../src/protocols/consul/queries/shared-watches.js';
 import type { Waiting } from '../../../src/replica/types.js';
 import { until } from '../../support/until.js';
@@ -173,7 +170,7 @@ describe('a query that takes several event loop turns', () => {
 
 it('cached responses are evicted when too many distinct queries run at one revision', () => {
   const responses = new SharedResponses();
-  const body = 'x'.repeat(maxCachedBytes / 4);
+  const body = 'x'.repeat(limits.consulCacheBytes / 4);
   const runQuery = vi.fn<Query>((_machine, found) => found({ index: 1, body }));
   const requesters = Array.from({ length: 20 }, (_, n): Requester => {
     const call = { over: false, wait() {}, fail() {} };

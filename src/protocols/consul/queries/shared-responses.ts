@@ -1,4 +1,5 @@
 import type { Revision } from '../../../base/ids.js';
+import { processMemory } from '../../../base/memory/process-memory.js';
 import type { StateMachine } from '../../../core/machine/state-machine.js';
 import type { Permissions } from '../../../core/model/permissions.js';
 import type { Member } from '../../../server/call/access.js';
@@ -33,8 +34,6 @@ interface InFlightQuery {
 /** Cached responses and in-flight queries, by query key. */
 type Responses = Map<string, EncodedResponse | InFlightQuery>;
 
-/** Every distinct query string adds an entry, so the cache is cleared when it reaches this size. */
-export const maxCachedBytes = 16 * 1024 * 1024;
 const entryOverheadBytes = 1024;
 
 /**
@@ -106,7 +105,7 @@ export class SharedResponses {
   private account(permissions: Permissions, queryKey: string, response: EncodedResponse): void {
     const bytes = queryKey.length + response.found.body.length + entryOverheadBytes;
     this.cachedBytes += bytes;
-    if (this.cachedBytes <= maxCachedBytes) return;
+    if (this.cachedBytes <= processMemory.budget('consulCacheBytes')) return;
     this.byPermissions = new WeakMap([[permissions, new Map([[queryKey, response]])]]);
     this.cachedBytes = bytes;
   }

@@ -2,6 +2,7 @@
 
 import * as z from 'zod';
 import { keyBytes } from '../../../base/ids.js';
+import { processMemory } from '../../../base/memory/process-memory.js';
 import { need, type RequiredPermission } from '../../../core/model/grant.js';
 import { ReadFilter } from '../../../core/model/read-filter.js';
 import { consulError } from '../../../foreign/consul/error.js';
@@ -26,8 +27,6 @@ export const txnEndpoints: Endpoints = { txn: { PUT: onTxn } };
 
 const maxOperations = 128;
 
-/** Caps the response size, because 128 reads of one large tree would multiply its data. */
-const maxResultBytes = 64 * 1024 * 1024;
 /** The overhead of one result, beyond its key and value. */
 const resultOverheadBytes = 100;
 
@@ -226,6 +225,7 @@ class Run {
 
   private counted(item: Item): Item {
     this.resultBytes += item.key.length + item.value.length + resultOverheadBytes;
+    const maxResultBytes = processMemory.budget('consulTxnResultBytes');
     if (this.resultBytes > maxResultBytes)
       throw consulError(
         413,

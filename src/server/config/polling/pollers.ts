@@ -7,6 +7,7 @@ import { hash } from 'node:crypto';
 import { FairTable } from '../../../base/collections/fair-table.js';
 import { limits } from '../../../base/limits.js';
 import type { Log } from '../../../base/log.js';
+import { processMemory } from '../../../base/memory/process-memory.js';
 import { ThrottledLog } from '../../../base/throttled-log.js';
 import type { StateMachine } from '../../../core/machine/state-machine.js';
 import { type Consumer, type ConsumerInstance, consumerName } from '../../../core/model/consumer.js';
@@ -110,7 +111,7 @@ export class Pollers implements Iterable<Poller> {
    * on other members.
    */
   private readonly byId = new FairTable<Poller>(
-    () => limits.pollerBytes,
+    () => processMemory.budget('pollerBytes'),
     (owner) => this.onFull(owner),
   );
   readonly formerReaders = new FormerReaders(() => this.now());
