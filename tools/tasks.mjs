@@ -127,6 +127,11 @@ const tasks = {
       { needs: ['root'], reads: adapters('consul', 'etcd', 'eureka', 'zookeeper') },
       ['unshare', '--mount', ...vitest('test/disk')],
     ],
+    scarcity: [
+      'Members in cgroups with little memory, a CPU quota or a slow fsync, under bursts of writes; --release VERSION, --only memory,cpu,fsync,memory-and-cpu,mapped-files (13 min; needs two idle cores, root and cgroups)',
+      { needs: ['root', 'cgroups'], reads: ['deploy', ...adapters('consul', 'etcd')] },
+      ts('test/scarcity/main.ts'),
+    ],
     dns: [
       'HAProxy, nginx and BIND find instances by DNS (40 s)',
       { needs: ['dns-programs'], reads: suiteOf('dns') },

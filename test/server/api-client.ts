@@ -32,8 +32,12 @@ const bytes = (buffer: Buffer): Buffer => buffer;
 export class ApiClient {
   private readonly client: Client;
 
-  constructor(port: number) {
-    this.client = new Client(`127.0.0.1:${port}`, credentials.createInsecure(), {
+  /** @param ca enables TLS */
+  constructor(port: number, ca?: Buffer) {
+    const security = ca ? credentials.createSsl(ca) : credentials.createInsecure();
+    this.client = new Client(`127.0.0.1:${port}`, security, {
+      // Node.js rejects an IP address as the server name.
+      ...(ca && { 'grpc.ssl_target_name_override': 'localhost' }),
       'grpc.use_local_subchannel_pool': 1,
       'grpc.max_receive_message_length': 16 << 20,
     });

@@ -41,6 +41,10 @@ const build = (...args: string[]): Recipe => ({ install: [['node', ...args]] });
 const recipes: Record<string, Recipe> = {
   packages: { install: [['npm', 'ci', '--include=dev', '--prefer-offline', '--no-audit', '--no-fund']] },
   root: { check: ['unshare', '--net', '--mount', 'true'] },
+  cgroups: {
+    check: shell(`test -w /sys/fs/cgroup/memory -a -w /sys/fs/cgroup/cpu ||
+      grep -w memory "/sys/fs/cgroup$(sed -n 's/^0:://p' /proc/self/cgroup)/cgroup.subtree_control" | grep -w cpu`),
+  },
   'full-clone': { check: shell('test "$(git rev-parse --is-shallow-repository)" = false') },
 
   bsdtar: debian('libarchive-tools', onPath('bsdtar')),
