@@ -12,6 +12,8 @@ const testedElsewhere = {
   'Python wraps `os._exit`': 'clients/python/tests/test_jobs.py',
   'Python also wraps `sys.exit`': 'clients/python/tests/test_process.py',
   'A child of `multiprocessing`': 'clients/python/tests/test_multiprocessing.py',
+  '**gevent.**': 'test/drills/servers/python/test_setups.py',
+  "After the drain, Gunicorn's master": 'test/drills/servers/python/test_setups.py',
   '**Unsupported setups.**': 'test/drills/servers/python/test_setups.py',
   'In Tomcat,': 'test/drills/servers/servers.verify.ts',
   '| `quorate run` |': 'test/drills/releases/releases.long.test.ts',
