@@ -9,13 +9,13 @@ updates:
     groups:
       # Members read LevelDB's files themselves, and the client uses grpc-js's experimental API. Review these separately.
       level:
-        patterns: [level, classic-level]
+        patterns: [level, classic-level, abstract-level]
       grpc:
         patterns: ["@grpc/*", grpc-health-check, protobufjs]
       vitest:
         patterns: [vitest, "@vitest/*"]
       others:
-        exclude-patterns: [level, classic-level, "@grpc/*", grpc-health-check, protobufjs, vitest, "@vitest/*"]
+        exclude-patterns: [level, classic-level, abstract-level, "@grpc/*", grpc-health-check, protobufjs, vitest, "@vitest/*"]
         update-types: [minor, patch]
     ignore:
       # The types follow the oldest supported Node.js.

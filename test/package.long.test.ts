@@ -23,12 +23,16 @@ interface Lock {
 const read = <T>(file: string): T => JSON.parse(readFileSync(new URL(`../${file}`, import.meta.url), 'utf8')) as T;
 
 // Members read the files of the database themselves: another version may write others.
-test.each(['level', 'classic-level'])('%s is installed once, in the version that the code was written for', (name) => {
-  const { packages } = read<Lock>('package-lock.json');
-  const installed = Object.keys(packages).filter((place) => place.endsWith(`node_modules/${name}`));
-  expect(installed).toEqual([`node_modules/${name}`]);
-  expect(read<Manifest>('package.json').dependencies[name]).toBe(packages[`node_modules/${name}`]?.version);
-});
+// src/storage/leveldb-iterator.ts overrides methods of abstract-level's snapshots, which level accepts in any 3.x version.
+test.each(['level', 'classic-level', 'abstract-level'])(
+  '%s is installed once, in the version that the code was written for',
+  (name) => {
+    const { packages } = read<Lock>('package-lock.json');
+    const installed = Object.keys(packages).filter((place) => place.endsWith(`node_modules/${name}`));
+    expect(installed).toEqual([`node_modules/${name}`]);
+    expect(read<Manifest>('package.json').dependencies[name]).toBe(packages[`node_modules/${name}`]?.version);
+  },
+);
 
 // A minor release may change what we use: src/client/grpc is built on the `experimental` API of grpc-js, and src/wire/proto extends protobufjs's reader.
 test.each(['@grpc/grpc-js', 'protobufjs'])('%s accepts patch releases only', (name) => {

@@ -7,7 +7,8 @@
  *
  * classic-level holds a snapshot for as long as an iterator is open, unless it is given one. LevelDB's iterator needs
  * only the snapshot's sequence number, because it keeps its own tables and memtables. So it gets a snapshot that is
- * released at once. test/storage/leveldb-iterator.test.ts pins the behavior of classic-level that this relies on.
+ * released at once. This relies on internals of classic-level and abstract-level, so package.json pins both, and
+ * test/storage/leveldb-iterator.test.ts checks their behavior.
  */
 import type { Iterator, Level } from 'level';
 
