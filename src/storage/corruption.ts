@@ -3,7 +3,9 @@
 import { ExitCode, FatalError } from '../base/errors.js';
 import { volumeProblems } from '../base/system/file-errors.js';
 import { unmaskMkdirError } from '../base/system/make-directory.js';
+import { isLockConflict, missingFeatureOf } from '../base/system/missing-features.js';
 import { raiseFileLimitHint } from '../base/system/open-files.js';
+import { errorMessage } from '../base/thrown.js';
 
 /** Storage does not know whether other members have the data. Without them, an empty directory starts a new cluster. */
 function recover(directory: string): string {
@@ -58,6 +60,7 @@ const volumeErrors = [
 interface Details {
   readonly codes: readonly string[];
   readonly text: string;
+  readonly innermost: unknown;
 }
 
 /**
@@ -65,9 +68,9 @@ interface Details {
  */
 export function diskFailure(directory: string, doing: string, error: unknown): FatalError {
   if (error instanceof FatalError) return error;
-  const { codes, text } = details(unmaskMkdirError(error));
+  const { codes, text, innermost } = details(unmaskMkdirError(error));
   const has = (code: string): boolean => codes.includes(code);
-  if (has('LEVEL_LOCKED'))
+  if (has('LEVEL_LOCKED') && isLockConflict(text))
     return new FatalError(
       `data directory ${directory} is in use by another process: stop the member that is using it, or give this member its own directory`,
       ExitCode.DATA,
@@ -77,6 +80,13 @@ export function diskFailure(directory: string, doing: string, error: unknown): F
   if (volume)
     return new FatalError(
       `cannot ${doing} data directory ${directory}: ${volumeProblems[volume].cause}; ${volumeProblems[volume].remedy} and restart this member`,
+      ExitCode.DISK,
+      { cause: error },
+    );
+  const missing = missingFeatureOf(innermost);
+  if (missing)
+    return new FatalError(
+      `cannot ${doing} data directory ${directory}: ${missing.cause} (${text}); ${missing.remedy}, and restart this member`,
       ExitCode.DISK,
       { cause: error },
     );
@@ -116,12 +126,12 @@ export function diskFailure(directory: string, doing: string, error: unknown): F
 /** Collects the error codes and the innermost message from the database's nested causes. */
 function details(error: unknown): Details {
   const codes: string[] = [];
-  let text = String(error);
+  let innermost = error;
   let current: unknown = error;
   for (let depth = 0; depth < 5 && current instanceof Error; depth++) {
     if ('code' in current && typeof current.code === 'string') codes.push(current.code);
-    text = current.message;
+    innermost = current;
     current = current.cause;
   }
-  return { codes, text };
+  return { codes, text: errorMessage(innermost), innermost };
 }

@@ -4,7 +4,8 @@ import { mkdir, rm, symlink } from 'node:fs/promises';
 import path from 'node:path';
 import { Level } from 'level';
 import { openExclusively, platform } from '../../base/system/platform.js';
-import { errorCode } from '../../base/thrown.js';
+import { errorCode, errorMessage } from '../../base/thrown.js';
+import { isLockConflict, missingFeatureOf } from './missing-features.js';
 
 const LOCK = 'LOCK';
 
@@ -40,8 +41,9 @@ export async function tryLock(directory: string): Promise<(() => Promise<void>) 
     return () => database.close();
   } catch (error) {
     const cause = error instanceof Error ? (error.cause ?? error) : error;
-    if (errorCode(cause) === 'LEVEL_LOCKED') return undefined;
-    throw cause;
+    if (errorCode(cause) === 'LEVEL_LOCKED' && isLockConflict(errorMessage(cause))) return undefined;
+    const missing = missingFeatureOf(cause);
+    throw missing ? new Error(`${missing.cause} (${errorMessage(cause)}); ${missing.remedy}`, { cause }) : cause;
   }
 }
 

@@ -1,5 +1,6 @@
 /** Plain descriptions of file system errors. */
 import { errorCode, errorMessage } from '../thrown.js';
+import { missingFeatureOf } from './missing-features.js';
 
 interface Problem {
   readonly cause: string;
@@ -27,7 +28,7 @@ const pathProblems: Readonly<Record<string, string>> = {
 
 export function volumeProblemOf(error: unknown): Problem | undefined {
   const problems: Readonly<Record<string, Problem>> = volumeProblems;
-  return problems[errorCode(error) ?? ''];
+  return problems[errorCode(error) ?? ''] ?? missingFeatureOf(error);
 }
 
 /** Returns the cause of the error, for a message that already names the file. */

@@ -42,7 +42,7 @@ const lockName = `${stateName}/lock`;
 const stagedName = `${stateName}/staged`;
 /** LevelDB reports only the text of an error. */
 const diskFull = /No space left on device|quota exceeded/i;
-const hostProblem = /read-only file system|too many open files/i;
+const hostProblem = /read-only file system|too many open files|file system does not support/i;
 
 export class SyncDirectory {
   private release: Release | undefined;
