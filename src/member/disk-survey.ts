@@ -6,7 +6,8 @@ import type { Log } from '../base/log.js';
 import { FileSizes, pathsIn, volumeOf } from '../base/system/volume.js';
 import type { DiskUse } from '../replica/monitor/disk-use.js';
 import { HardLinks } from '../storage/leveldb-files/hard-links.js';
-import { numberOf } from '../storage/leveldb-files/names.js';
+import { INFO_LOG, numberOf, OLD_INFO_LOG } from '../storage/leveldb-files/names.js';
+import { PinnedTables } from '../storage/leveldb-files/pinned-tables.js';
 import { QUARANTINE } from '../storage/leveldb-files/repair.js';
 import { SYNC_MARKER } from '../storage/leveldb-files/synced-lengths.js';
 import { auditDirectoryOf, type MemberSettings, membersOnHostOf, type Settings } from './settings/settings.js';
@@ -75,7 +76,8 @@ export async function measureUses(
 
 function isDatabaseFile(file: string): boolean {
   const name = path.basename(file);
-  return name === HardLinks.folder || (['log', 'table', 'manifest'] as const).some((kind) => numberOf(kind, name));
+  if ([HardLinks.folder, PinnedTables.folder, INFO_LOG, OLD_INFO_LOG].includes(name)) return true;
+  return (['log', 'table', 'manifest'] as const).some((kind) => numberOf(kind, name));
 }
 
 /** Returns the siblings that a member left behind, such as `n1.damaged`, and data directories that were moved away. */

@@ -35,6 +35,8 @@ export interface Disk {
   scan(from: Buffer, to: Buffer): Scan;
   /** Like scan(), for a reader that may take long. */
   snapshot(from: Buffer, to: Buffer): DiskSnapshot;
+  /** Resolves once the file system has the space back that closed snapshots were holding. */
+  freed(): Promise<void>;
   /**
    * Like scan(), for state machine records (machineRange in schema.ts) that have not been written since the disk was
    * opened. The first call can be much faster, which speeds up startup.
@@ -63,7 +65,10 @@ export interface DiskBatch {
 }
 
 export interface DiskSnapshot extends Scan {
-  /** The size of the obsolete files that it still reads. They are deleted by the first flush after it is closed. */
+  /**
+   * The size of the obsolete files that it still reads. A file that several snapshots read is divided evenly among
+   * them, and is deleted in the background after the last one has closed.
+   */
   pinnedBytes(): number;
 }
 

@@ -1,15 +1,18 @@
 /** The LevelDB implementation of Disk. */
-import { readdir, stat, statfs } from 'node:fs/promises';
+import { readdir, stat } from 'node:fs/promises';
 import path from 'node:path';
 import type { ClassicLevel } from 'classic-level';
 import { Level } from 'level';
 import { assert } from '../base/assert.js';
 import { type FatalError, QuorateError } from '../base/errors.js';
 import { processMemory } from '../base/memory/process-memory.js';
+import { allocatedBytes, spaceOf } from '../base/system/volume.js';
 import { corruption, diskFailure } from './corruption.js';
 import type { Disk, DiskBatch, DiskRecord, DiskSnapshot, DiskUsage, Scan, StartupPage } from './disk.js';
 import { DataFiles } from './leveldb-files/data-files.js';
+import { INFO_LOG, OLD_INFO_LOG } from './leveldb-files/names.js';
 import type { Files, Verified } from './leveldb-files/open-files.js';
+import { type Pin, PinnedTables, type Tables } from './leveldb-files/pinned-tables.js';
 import { slicesOf } from './leveldb-files/slices.js';
 import { findSplitKeys, markChecked } from './leveldb-files/split-keys.js';
 import { UnreadableFile } from './leveldb-files/unreadable.js';
@@ -51,6 +54,7 @@ export class LevelDisk implements Disk {
    */
   private found: Files | undefined;
   private readonly files: DataFiles;
+  private readonly pinned: PinnedTables;
   private closing = false;
 
   /** @param sizes overrides LevelDB's memtable and table sizes, so that a test reaches compactions with little data */
@@ -60,6 +64,10 @@ export class LevelDisk implements Disk {
     private readonly sizes: { readonly writeBufferSize?: number; readonly maxFileSize?: number } = {},
   ) {
     this.files = new DataFiles(directory, () => this.flush());
+    this.pinned = new PinnedTables(directory, {
+      liveTables: () => (this.closing ? undefined : this.liveTables()),
+      flush: () => native(this.db).compactRange(keys.identity, keys.identity),
+    });
   }
 
   async open(): Promise<Loss | undefined> {
@@ -76,6 +84,7 @@ export class LevelDisk implements Disk {
       await batch.write({ sync: true });
       await markChecked(this.directory);
       const what = await this.files.opened();
+      await this.pinned.opened();
       return what === undefined ? undefined : { what };
     } catch (error) {
       await this.close().catch(() => undefined);
@@ -86,6 +95,7 @@ export class LevelDisk implements Disk {
   async close(): Promise<void> {
     this.closing = true;
     await this.found?.close();
+    await this.pinned.close();
     await this.opened?.close();
     await this.files.close();
   }
@@ -167,6 +177,8 @@ export class LevelDisk implements Disk {
       if (!(await hasRoom())) return false;
       await this.compactRange(...slice);
     }
+    // A scan may have kept the tables that the last slice replaced, and an idle database would never delete them.
+    if (await hasRoom()) await this.flush();
     return true;
   }
 
@@ -180,11 +192,15 @@ export class LevelDisk implements Disk {
   }
 
   snapshot(from: Buffer, to: Buffer): DiskSnapshot {
-    return this.readNow(() => new LevelSnapshot(this, openIterator(this.db, from, to)));
+    return this.readNow(() => new LevelSnapshot(this, openIterator(this.db, from, to), this.pinned));
   }
 
-  /** The size of each live table, by file number. LevelDB lists them as ` NUMBER:BYTES[FIRST .. LAST]`. */
-  liveTables(): ReadonlyMap<number, number> {
+  freed(): Promise<void> {
+    return this.pinned.freed();
+  }
+
+  /** LevelDB lists the live tables as ` NUMBER:BYTES[FIRST .. LAST]`. */
+  private liveTables(): Tables {
     const list = this.readNow(() => native(this.db).getProperty('leveldb.sstables'));
     return new Map([...list.matchAll(/^ (\d+):(\d+)\[/gm)].map(([, table, bytes]) => [Number(table), Number(bytes)]));
   }
@@ -203,7 +219,7 @@ export class LevelDisk implements Disk {
     for (const name of names) {
       // LevelDB may have deleted the file since the listing.
       const found = await stat(path.join(this.directory, name)).catch(() => undefined);
-      total += found?.size ?? 0;
+      if (found) total += name === INFO_LOG || name === OLD_INFO_LOG ? allocatedBytes(found) : found.size;
     }
     return total;
   }
@@ -211,8 +227,7 @@ export class LevelDisk implements Disk {
   async usage(): Promise<DiskUsage | undefined> {
     try {
       await this.files.releaseObsoleteLogs();
-      const { blocks, bavail, bsize } = await statfs(this.directory);
-      return blocks > 0 ? { totalBytes: blocks * bsize, freeBytes: bavail * bsize } : undefined;
+      return await spaceOf(this.directory);
     } catch {
       // check() reports a missing or damaged directory.
       return undefined;
@@ -240,7 +255,7 @@ class LevelScan implements Scan {
   private lastPageBytes = 0;
 
   constructor(
-    protected readonly disk: LevelDisk,
+    private readonly disk: LevelDisk,
     private readonly iterator: RecordIterator,
   ) {}
   next(): Promise<readonly DiskRecord[]> {
@@ -257,13 +272,24 @@ class LevelScan implements Scan {
   }
 }
 
-/** An iterator keeps every table that was live when it was opened, even those outside its range. */
 class LevelSnapshot extends LevelScan implements DiskSnapshot {
-  private readonly tables = this.disk.liveTables();
+  private readonly pin: Pin;
+
+  constructor(
+    disk: LevelDisk,
+    iterator: RecordIterator,
+    private readonly pinned: PinnedTables,
+  ) {
+    super(disk, iterator);
+    this.pin = pinned.pin();
+  }
 
   pinnedBytes(): number {
-    const live = this.disk.liveTables();
-    return [...this.tables].reduce((sum, [table, bytes]) => (live.has(table) ? sum : sum + bytes), 0);
+    return this.pinned.bytesOf(this.pin);
+  }
+
+  override close(): Promise<void> {
+    return this.pinned.release(this.pin, () => super.close());
   }
 }
 

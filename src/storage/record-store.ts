@@ -44,6 +44,7 @@ import { Writer } from './writer.js';
 const TRIM_BATCH = 500;
 
 export class RecordStore implements Store {
+  bulkDeletions = 0;
   private readonly writer: Writer;
   private readonly verifier: RecordVerifier;
   private readonly encoder = new BatchEncoder();
@@ -192,7 +193,7 @@ export class RecordStore implements Store {
     // Try the files opened at startup first, and fall back to LevelDB. Those files may be stale, because the member's
     // previous process could write until it released the lock.
     if (this.untouched && (await load(this.disk.scanAtStartup(from, to)))) return;
-    if (!(await load(this.disk.scan(from, to))))
+    if (!(await load(this.disk.snapshot(from, to))))
       throw this.verifier.inconsistent("the state machine's first record is not its latest metadata");
   }
 
@@ -211,6 +212,7 @@ export class RecordStore implements Store {
       for (let i = from; i < from + TRIM_BATCH && i <= start.index; i++) trimmed.del(logKey(generation, i));
       await this.writer.write(trimmed, false);
     }
+    this.bulkDeletions++;
   }
 
   async sync(): Promise<void> {
@@ -245,14 +247,18 @@ export class RecordStore implements Store {
   }
 
   pinnedBytes(): number | undefined {
-    const [oldest] = this.snapshots;
-    return oldest?.pinnedBytes();
+    if (this.snapshots.size === 0) return undefined;
+    return Math.round([...this.snapshots].reduce((sum, snapshot) => sum + snapshot.pinnedBytes(), 0));
   }
 
-  async cancelOldestSnapshot(error: Error): Promise<void> {
-    const [oldest] = this.snapshots;
-    await oldest?.cancel(error);
-    await this.disk.flush();
+  async cancelLargestSnapshot(error: Error): Promise<void> {
+    const snapshots = [...this.snapshots];
+    const sizes = snapshots.map((snapshot) => snapshot.pinnedBytes());
+    await snapshots[sizes.indexOf(Math.max(...sizes))]?.cancel(error);
+  }
+
+  freed(): Promise<void> {
+    return this.disk.freed();
   }
 
   async hashSlice(at: Index, from: Uint8Array, to: Uint8Array, maxBytes: number): Promise<SliceHash | undefined> {
@@ -393,6 +399,7 @@ export class RecordStore implements Store {
         // Closing interrupts the deletion, and the next start finishes it.
         if (!this.isClosing) throw error;
       });
+    this.bulkDeletions++;
   }
 
   private opened(): NonNullable<typeof this.at> {

@@ -147,12 +147,14 @@ export interface Store extends VersionReader {
   /** Opens a consistent snapshot of the state machine as of the last completed write. The caller must close() it. */
   openSnapshot(): Promise<Snapshot>;
   /**
-   * Returns the disk space that the oldest open snapshot keeps from being freed, or undefined if none is open. It grows
-   * as the data is rewritten, up to the size of the store when the snapshot was opened.
+   * Returns the disk space that the open snapshots keep from being freed, or undefined if none is open. It grows as the
+   * data is rewritten, for each snapshot up to the size of the store when it was opened.
    */
   pinnedBytes(): number | undefined;
-  /** Closes the oldest open snapshot and frees its space. Its reader gets `error`. */
-  cancelOldestSnapshot(error: Error): Promise<void>;
+  /** Closes the open snapshot that holds the most space, or the oldest of several such. Its reader gets `error`. */
+  cancelLargestSnapshot(error: Error): Promise<void>;
+  /** Resolves once the file system has the space back that closed snapshots were holding. */
+  freed(): Promise<void>;
   /**
    * Hashes the state machine's records with keys in [from, to), stopping after `maxBytes`. An empty `to` means the last
    * record. Returns undefined if the records on disk are not those of index `at`.
@@ -178,6 +180,8 @@ export interface Store extends VersionReader {
   diskBytes(): Promise<number>;
   /** Measures the file system. Returns undefined if it does not report its size. */
   usage(): Promise<DiskUsage | undefined>;
+  /** How often the log has been trimmed, or a replaced or aborted snapshot deleted, since the store was opened. */
+  readonly bulkDeletions: number;
   /**
    * Gives the space of deleted log entries and key versions back to the file system. It needs some free space itself, so
    * it asks `hasRoom` before each step. Returns false if it stopped early.

@@ -19,6 +19,9 @@ it('attributes each file on the volume to one use', async () => {
     'data/n1.damaged/000001.ldb': 2_000,
     'data/old-1700000000/synced': 4_000,
     'data/n1/links/000002': 8,
+    'data/n1/LOG': 16,
+    'data/n1/LOG.old': 32,
+    'data/n1/obsolete/3': 64,
     'data/n1/core.dump': 50_000,
     'data/photos/a': 50_000,
   };
@@ -31,6 +34,6 @@ it('attributes each file on the volume to one use', async () => {
   const text = `cluster: c\nmembers: [${members.join()}]\nsnapshots: { directory: data/n1/backups }`;
   const settings = parseSettings(text, path.join(root, 'cluster.yml'));
   const bytes = await measureUses(settings, present(settings.members[0], 'n1 is listed'));
-  expect(bytes).toMatchObject({ database: 15, audit: 10, backups: 100, setAside: 7_000 });
+  expect(bytes).toMatchObject({ database: 127, audit: 10, backups: 100, setAside: 7_000 });
   expect(bytes?.other).toBeGreaterThanOrEqual(100_000);
 });

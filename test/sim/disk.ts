@@ -155,6 +155,7 @@ export class SimDisk implements Disk {
   snapshot(from: Buffer, to: Buffer): DiskSnapshot {
     return Object.assign(this.scan(from, to), { pinnedBytes: () => 0 });
   }
+  async freed(): Promise<void> {}
   scanAtStartup(from: Buffer, to: Buffer): Scan {
     return this.scan(from, to);
   }

@@ -52,7 +52,21 @@ it('rewrites under an open snapshot, which pins the old tables until it is close
   expect(snapshot.pinnedBytes() / value.length).toBeCloseTo(1);
   expect((await snapshot.next()).map(([key]) => key)).toEqual([keyOf(1)]);
   await snapshot.close();
+  await disk.freed();
+  expect(await disk.bytes()).toBeLessThan(value.length);
+});
+
+it('frees the tables that a scan was reading during the last slice', async () => {
+  const { disk, write } = await open();
+  await write((batch) => batch.put(keyOf(1), value));
   await disk.flush();
+  await write((batch) => batch.del(keyOf(1)));
+  const scan = disk.scan(from, to);
+  let slices = 0;
+  await disk.compact(from, to, async () => {
+    if (slices++ === 1) await scan.close();
+    return true;
+  });
   expect(await disk.bytes()).toBeLessThan(value.length);
 });
 

@@ -157,6 +157,8 @@ export class MemoryDisk implements Disk {
     return Object.assign(this.scan(from, to), { pinnedBytes: () => this.pinnedBytes });
   }
 
+  async freed(): Promise<void> {}
+
   scanAtStartup(from: Buffer, to: Buffer): Scan {
     return this.scan(from, to);
   }

@@ -1,26 +1,44 @@
 /** Measures file systems, and the files on them. */
+import type { Stats, StatsFs } from 'node:fs';
 import { lstat, readdir, stat, statfs } from 'node:fs/promises';
 import path from 'node:path';
 
-export interface Volume {
-  readonly device: number;
+export interface Space {
   readonly totalBytes: number;
   readonly usedBytes: number;
   /** The space available to this process, which excludes any that is reserved for root. */
   readonly freeBytes: number;
 }
 
+export interface Volume extends Space {
+  readonly device: number;
+}
+
+/** Measures the file system of an existing directory. Returns undefined if it does not report its size. */
+export async function spaceOf(directory: string): Promise<Space | undefined> {
+  const { blocks, bfree, bavail, bsize, frsize }: StatsFs & { frsize?: number } = await statfs(directory);
+  // Blocks are counted in frsize, which older versions of Node.js omit. bsize is the preferred size of a transfer. It is
+  // usually the same, but can be 256 times as large on virtiofs.
+  const unit = frsize || bsize;
+  if (blocks === 0) return undefined;
+  return { totalBytes: blocks * unit, usedBytes: (blocks - bfree) * unit, freeBytes: bavail * unit };
+}
+
 /** Returns the volume on which a directory is, or would be created. Returns undefined if its size is unknown. */
 export async function volumeOf(directory: string): Promise<Volume | undefined> {
   try {
     const { dev: device } = await stat(directory);
-    const { blocks, bfree, bavail, bsize } = await statfs(directory);
-    if (blocks === 0) return undefined;
-    return { device, totalBytes: blocks * bsize, usedBytes: (blocks - bfree) * bsize, freeBytes: bavail * bsize };
+    const space = await spaceOf(directory);
+    return space && { device, ...space };
   } catch (error) {
     const parent = path.dirname(directory);
     return (error as NodeJS.ErrnoException).code === 'ENOENT' && parent !== directory ? volumeOf(parent) : undefined;
   }
+}
+
+/** Returns a file's size without its holes. */
+export function allocatedBytes({ size, blocks }: Stats): number {
+  return Math.min(size, blocks * 512);
 }
 
 /**
@@ -39,7 +57,7 @@ export class FileSizes {
       const found = await inspect(each).catch(() => undefined);
       if (found?.dev !== this.device || this.seen.has(found.ino)) continue;
       this.seen.add(found.ino);
-      bytes += found.isDirectory() ? await this.add(await pathsIn(each), lstat) : found.size;
+      bytes += found.isDirectory() ? await this.add(await pathsIn(each), lstat) : allocatedBytes(found);
     }
     return bytes;
   }

@@ -2,7 +2,7 @@
 
 import { randomUUID } from 'node:crypto';
 import { existsSync, fdatasyncSync, writeSync } from 'node:fs';
-import { open, rm, statfs } from 'node:fs/promises';
+import { open, rm } from 'node:fs/promises';
 import path from 'node:path';
 import { silentLog } from '../../base/log.js';
 import { minMemoryBytes } from '../../base/memory/budgets.js';
@@ -13,6 +13,7 @@ import { SystemCpu } from '../../base/system/cpu.js';
 import { describeFileError, volumeProblemOf } from '../../base/system/file-errors.js';
 import { availableMemory } from '../../base/system/memory.js';
 import { openFilesLimit } from '../../base/system/open-files.js';
+import { spaceOf } from '../../base/system/volume.js';
 import { errorMessage } from '../../base/thrown.js';
 import type { MemberSettings, Settings } from '../../member/settings/settings.js';
 import { Credentials } from '../../net/tls/credentials.js';
@@ -74,8 +75,15 @@ export async function examineHost(settings: Settings, stopped: readonly MemberSe
 }
 
 async function checkDiskSpace(directory: string): Promise<Finding> {
-  const { bavail, bsize } = await statfs(directory);
-  const free = bavail * bsize;
+  const free = (await spaceOf(directory).catch(() => undefined))?.freeBytes;
+  if (free === undefined)
+    return finding(
+      'disk',
+      thisHost,
+      'warning',
+      `the file system of ${directory} does not report its free space`,
+      'a member cannot raise the disk alarms there, and stops when the disk is full: change "data" to a local disk',
+    );
   const advice = 'a member rejects writes when its disk is almost full: free up space, or change "data"';
   return finding(
     'disk',

@@ -3,7 +3,7 @@ import type { DiskUse } from './disk-use.js';
 
 const MiB = 2 ** 20;
 /** A state ends only once the free space exceeds its threshold by this factor, so that it does not flap. */
-const hysteresis = 1.125;
+export const hysteresis = 1.125;
 
 /** The index of each state is its number in a DiskReport. */
 export const diskStates = ['ok', 'low', 'full'] as const;

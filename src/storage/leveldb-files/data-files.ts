@@ -7,6 +7,7 @@ import path from 'node:path';
 import { present } from '../../base/assert.js';
 import { withLock } from '../../base/system/directory-lock.js';
 import { syncDirectory } from '../../base/system/sync-directory.js';
+import { InfoLog } from './info-log.js';
 import { currentManifest, type TableEntry } from './manifest.js';
 import { CURRENT } from './names.js';
 import { type Files, type Verified, VerifiedFiles } from './open-files.js';
@@ -22,21 +23,25 @@ export class DataFiles {
   private checking = false;
   /** True if LevelDB has switched to a new write-ahead log, and the previous one may still have a hard link. */
   private hasOldLogs = false;
+  private readonly infoLog: InfoLog;
 
   /** @param flushMemtable makes LevelDB write its memtable to a table file */
   constructor(
     private readonly directory: string,
     private readonly flushMemtable: () => Promise<void>,
-  ) {}
+  ) {
+    this.infoLog = new InfoLog(directory);
+  }
 
   /**
    * Verifies the directory, and repairs it if necessary, so that LevelDB can open it without silently losing data.
    * @param verified a verification that has already been started
    * @returns the database files for direct reading, or undefined if only LevelDB can read them
-   * @throws UnreadableFile if repair is impossible, in which case nothing was changed
+   * @throws UnreadableFile if repair is impossible, in which case no data was changed
    */
   async prepare(verified: Promise<Verified> | undefined): Promise<Files | undefined> {
     await createDirectory(this.directory, 0o700);
+    await this.infoLog.beforeOpen();
     try {
       return await (await (verified ?? VerifiedFiles.open(this.directory))).take();
     } catch (error) {
@@ -60,6 +65,7 @@ export class DataFiles {
     // LevelDB has replaced CURRENT without syncing the directory, and CURRENT leads to the new log.
     await syncDirectory(this.directory);
     this.running = await RunningFiles.open(this.directory);
+    await this.infoLog.opened();
     const loss = await readLoss(this.directory);
     this.lost = loss !== undefined;
     return loss;
@@ -107,6 +113,7 @@ export class DataFiles {
   }
 
   private async checkNow(running: RunningFiles): Promise<string | undefined> {
+    await this.infoLog.rotate();
     const { restored, cut } = await running.check();
     if (cut !== undefined) {
       await this.flushMemtable();
@@ -123,6 +130,7 @@ export class DataFiles {
   }
 
   async close(): Promise<void> {
+    await this.infoLog.close();
     await this.running?.close();
   }
 

@@ -11,6 +11,9 @@ const patterns: Readonly<Record<FileKind, RegExp>> = {
 };
 
 export const CURRENT = 'CURRENT';
+/** LevelDB's diagnostic log, and the name that it gives the previous one when it opens. */
+export const INFO_LOG = 'LOG';
+export const OLD_INFO_LOG = 'LOG.old';
 
 export function nameOf(kind: FileKind, number: number): string {
   const digits = String(number).padStart(6, '0');

@@ -10,6 +10,8 @@ import { MemoryCluster, type Options, type TestMember } from '../harness.js';
 
 const MiB = 2 ** 20;
 const GiB = 2 ** 30;
+/** Deleting two such values is worth a rewrite. */
+const large = 'x'.repeat(600_000);
 
 test.each([
   [64 * MiB, 32, 42],
@@ -124,7 +126,7 @@ describe('when the disk of a follower that the quorum needs runs low', () => {
     [undefined, false],
   ])('with a retention of %s, history is compacted early: %s', async (retentionMs, isCompacted) => {
     await start(retentionMs === undefined ? {} : { retentionMs });
-    await send(put('a', '2'));
+    await send(put('a', large), put('a', large), put('a', '2'));
     await setFree(500 * MiB, 'disk');
     await cluster.tick(100);
     // So little history is not worth losing yet.
@@ -136,17 +138,36 @@ describe('when the disk of a follower that the quorum needs runs low', () => {
     expect([low.disk.compactions > rewrites, writer.disk.compactions]).toEqual([isCompacted, 0]);
   });
 
-  test('it rewrites its tables again while the disk stays low, and stops once there is space', async () => {
+  test('it rewrites its tables once, and not again while a rewrite would gain next to nothing', async () => {
     await start();
     await setFree(500 * MiB, 'disk');
+    await cluster.tick(700);
+    await send(put('a', '2'), del('b'));
+    await send({ kind: 'compact', revision: writer.running.machine.revision });
+    await setFree(200 * MiB, 'diskfull');
+    await cluster.tick(700);
+    expect(low.disk.compactions).toBe(1);
+  });
+
+  test('it rewrites its tables again for a trimmed log while the disk stays low, and stops once there is space', async () => {
+    await start();
+    const growLog = async () => {
+      const { bulkDeletions } = present(low.store, 'it is running');
+      while (low.store?.bulkDeletions === bulkDeletions) await send(put('a', large));
+    };
+    await setFree(500 * MiB, 'disk');
+    await cluster.until('it has rewritten them', () => low.disk.compactions === 1);
+    await growLog();
     await cluster.until('it has rewritten them twice', () => low.disk.compactions === 2, 999);
     await setFree(5 * GiB, '');
+    await growLog();
     await cluster.tick(999);
     expect(low.disk.compactions).toBe(2);
   });
 
   test('a compaction during a rewrite gets its own rewrite, even if the first one frees enough space', async () => {
     await start();
+    await send(put('a', large), put('a', large), put('a', '2'));
     let finish = (): void => {};
     const slow = new Promise<boolean>((resolve) => {
       finish = () => resolve(true);
@@ -215,6 +236,57 @@ describe('when the disk of a follower that the quorum needs runs low', () => {
     );
     expect(await read).toBe(outcome);
     expect(low.store?.pinnedBytes()).toBeUndefined();
+  });
+
+  /** Opens backups that each hold some MiB, which closing them gives back. Returns their outcomes. */
+  async function runBackups(freeMiB: readonly number[], pinnedMiB: readonly number[]): Promise<string[]> {
+    await cluster.tick(5);
+    for (const free of freeMiB.slice(0, -1)) await setFree(free * MiB, 'diskfull');
+    const backups: Snapshot[] = [];
+    for (const pinned of pinnedMiB) {
+      const scan = low.disk.scan.bind(low.disk);
+      vi.spyOn(low.disk, 'snapshot').mockImplementationOnce((from, to) =>
+        Object.assign(scan(from, to), {
+          pinnedBytes: () => pinned * MiB,
+          close: async () => {
+            low.disk.freeBytes = (low.disk.freeBytes ?? 0) + pinned * MiB;
+          },
+        }),
+      );
+      backups.push(await present(low.store, 'it is running').openSnapshot());
+    }
+    low.disk.freeBytes = (freeMiB.at(-1) ?? 0) * MiB;
+    await cluster.tick(60);
+    expect(await send(put('c', '1'))).toEqual(['OK']);
+    const outcomeOf = (backup: Snapshot) =>
+      backup.hash().then(
+        () => 'finishes',
+        (error) => error.reason,
+      );
+    return Promise.all(backups.map(outcomeOf));
+  }
+
+  test.each([
+    ['the newer holds the space', [0, 200], ['finishes', 'BACKUP_CANCELED']],
+    ['the older holds the space', [200, 10], ['BACKUP_CANCELED', 'finishes']],
+    ['either holds enough', [200, 200], ['BACKUP_CANCELED', 'finishes']],
+    ['only two together hold enough', [50, 0, 50], ['BACKUP_CANCELED', 'finishes', 'BACKUP_CANCELED']],
+  ])('of several backups, as few are canceled as writes need when %s', async (_name, pinned, outcomes) => {
+    await start();
+    expect(await runBackups([200], pinned)).toEqual(outcomes);
+  });
+
+  test('a backup is canceled if it keeps a full disk from the level at which writes resume', async () => {
+    await start({ disk: { reserveBytes: GiB } });
+    expect(await runBackups([1_000, 1_080], [100])).toEqual(['BACKUP_CANCELED']);
+  });
+
+  test('no backup is canceled for space that one that has ended is about to give back', async () => {
+    await start();
+    vi.spyOn(low.disk, 'freed').mockImplementation(async () => {
+      low.disk.freeBytes = 500 * MiB;
+    });
+    expect(await runBackups([200], [100])).toEqual(['finishes']);
   });
 
   test('its last report stops counting once it is down', async () => {
