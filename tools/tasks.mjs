@@ -123,8 +123,8 @@ const tasks = {
       ts('test/console/pictures/main.ts'),
     ],
     disk: [
-      'Members on small, full, frozen and read-only file systems, and stalled backups (12 min; needs root)',
-      { needs: ['root'], reads: adapters('consul', 'etcd', 'eureka', 'zookeeper') },
+      'Members on small, full, frozen, read-only and limited file systems, and stalled backups (13 min; needs root and a C compiler)',
+      { needs: ['root', 'c-compiler'], reads: adapters('consul', 'etcd', 'eureka', 'zookeeper') },
       ['unshare', '--mount', ...vitest('test/disk')],
     ],
     scarcity: [

@@ -12,19 +12,20 @@ import { releasedCommand } from '../compat/built-release.js';
 import { ApiClient } from '../server/api-client.js';
 import { TestCluster } from '../support/cluster.js';
 import { until } from '../support/until.js';
-import { fillDisk, MiB } from './site.js';
+import { fillDisk, MiB, untilRewritten } from './site.js';
 
 const run = promisify(execFile);
 const value = Buffer.alloc(100_000);
 
 interface Options {
   readonly diskMiB?: number;
+  readonly settings?: string;
   /** The release that runs until the first restart. */
   readonly from?: string;
 }
 
-async function start({ onTestFinished }: TestContext, { diskMiB, from }: Options = {}) {
-  const cluster = await TestCluster.prepare({ members: 1 });
+async function start({ onTestFinished }: TestContext, { diskMiB, from, settings = '' }: Options = {}) {
+  const cluster = await TestCluster.prepare({ members: 1, settings });
   const directory = cluster.dataDirectory('n1');
   const etcd = new ApiClient(Number(cluster.member('n1').client.split(':')[1]));
   onTestFinished(async () => {
@@ -53,7 +54,7 @@ async function start({ onTestFinished }: TestContext, { diskMiB, from }: Options
     }
     return rejected;
   };
-  return { cluster, client: cluster.client(), boot, write };
+  return { cluster, client: cluster.client(), etcd, boot, write };
 }
 
 async function finish(backup: AsyncIterable<Uint8Array>): Promise<void> {
@@ -118,6 +119,29 @@ test('a stalled backup is canceled when the disk runs low, and writes go on', as
     reason: 'BACKUP_CANCELED',
     message: expect.stringContaining('almost full'),
   });
+});
+
+test('of two stalled backups, the newer is canceled if it holds the space, and writes resume', async (context) => {
+  const { cluster, client, etcd, write } = await start(context, {
+    diskMiB: 768,
+    settings: 'disk: { warning: 1GiB, reserve: 192MiB }',
+  });
+  const directory = cluster.dataDirectory('n1');
+  await write(30e6);
+  const older = client.cluster.snapshot();
+  await older.next();
+  await write(170e6);
+  const newer = client.cluster.snapshot();
+  await newer.next();
+  await etcd.call(kvService.deleteRange, { key: Buffer.from('k'), range_end: Buffer.from('l') });
+  await write(1);
+  await client.cluster.compact(0);
+  await untilRewritten(directory);
+  await fillDisk(directory, 100 * MiB);
+  await until('a backup is canceled', () => cluster.output('n1').includes('almost full; canceling'), 10_000, 100);
+  await until('writes are accepted', async () => (await write(1)) === 0, 10_000, 100);
+  await expect(finish(newer)).rejects.toMatchObject({ message: expect.stringContaining('almost full') });
+  await finish(older);
 });
 
 test('a backup that is slow but moving outlasts the stall limit, and one that has stopped does not', async (context) => {

@@ -4,6 +4,7 @@ import { mkdir, rm, statfs, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { promisify } from 'node:util';
 import { expect, type TestContext } from 'vitest';
+import { readManifest } from '../../src/storage/leveldb-files/manifest.js';
 import { kvService } from '../../src/wire/proto/gen/etcd.js';
 import { clusterService } from '../../src/wire/proto/gen/quorate.js';
 import { ApiClient, type WireError } from '../server/api-client.js';
@@ -25,6 +26,13 @@ export async function fillDisk(directory: string, freeBytes: number): Promise<()
   const filler = path.join(directory, 'filler');
   await writeFile(filler, Buffer.alloc(Math.max(0, (await freeBytesOf(directory)) - freeBytes)));
   return () => rm(filler);
+}
+
+/** Waits until a member whose keys were deleted and compacted has replaced the tables that held them. */
+export async function untilRewritten(directory: string): Promise<void> {
+  const liveBytes = async () =>
+    [...((await readManifest(directory))?.tables.values() ?? [])].reduce((sum, { bytes }) => sum + bytes, 0);
+  await until('the tables are replaced', async () => (await liveBytes()) < 20 * MiB, 50_000, 100);
 }
 
 export class Site {

@@ -37,7 +37,7 @@ const runners: Readonly<Record<string, readonly string[]>> = {
 const descriptions: Readonly<Record<string, readonly string[]>> = {
   'backup-and-repair': ['Redo the lost changes', 'A member does not start'],
   deploy: ['Signals and graceful shutdown'],
-  platforms: ['Node.js versions', 'macOS', 'Windows', 'File names'],
+  platforms: ['Node.js versions', 'File systems', 'macOS', 'Windows', 'File names'],
   tuning: ['Heap size'],
 };
 
