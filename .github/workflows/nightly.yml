@@ -20,10 +20,10 @@ jobs:
         tier: [all, soak]
     runs-on: ubuntu-latest
     timeout-minutes: 330
-    # The tasks install Debian's packages, and create network namespaces, mounts and containers.
+    # The tasks install Debian's packages, and create network namespaces, mounts, cgroups and containers.
     container:
       image: node:24-bookworm
-      options: --privileged --init
+      options: --privileged --init --cgroupns=host
       # Podman's overlay storage cannot be on the container's own overlay file system.
       volumes:
         - cache:/cache

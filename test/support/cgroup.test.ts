@@ -3,7 +3,7 @@ import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { removeDirectory, temporaryDirectory } from '../../src/testing/cleanup.js';
-import { Cgroup, ownCgroup } from './cgroup.js';
+import { Cgroup, parentCgroup } from './cgroup.js';
 
 function host(files: (root: string) => Record<string, string>): string {
   const root = temporaryDirectory();
@@ -37,7 +37,20 @@ test('in v2, one child has both limits', () => {
 });
 
 test('in v2, a controller that children cannot use is an error', () => {
-  expect(() => new Cgroup({ cores: 1 }, unified('cpuset memory'))).toThrow('have no cpu controller');
+  expect(() => new Cgroup({ cores: 1 }, unified('cpuset memory'))).toThrow('enables the memory and cpu controllers');
+});
+
+test('in v2, a login session uses the nearest ancestor that enables both controllers', () => {
+  const root = host((each) => ({
+    cgroup: '0::/user.slice/user-0.slice/session-1.scope\n',
+    mountinfo: `35 24 0:30 / ${each}/fs rw,nosuid shared:9 - cgroup2 cgroup2 rw,nsdelegate\n`,
+    'fs/cgroup.subtree_control': 'cpu io memory pids\n',
+    'fs/user.slice/cgroup.subtree_control': 'cpu memory pids\n',
+    'fs/user.slice/user-0.slice/cgroup.subtree_control': 'memory pids\n',
+    'fs/user.slice/user-0.slice/session-1.scope/cgroup.subtree_control': '\n',
+  }));
+  for (const controller of ['memory', 'cpu'] as const)
+    expect(parentCgroup(controller, root)).toEqual({ path: `${root}/fs/user.slice`, version: 2 });
 });
 
 test("in v1, a container's mounts start at its own cgroup", () => {
@@ -47,6 +60,6 @@ test("in v1, a container's mounts start at its own cgroup", () => {
       .map((name) => `40 36 0:36 /docker/a /sys/fs/cgroup/${name} rw - cgroup cgroup rw,${name}\n`)
       .join(''),
   }));
-  expect(ownCgroup('memory', root)).toEqual({ path: '/sys/fs/cgroup/memory/job', version: 1 });
-  expect(ownCgroup('cpu', root)).toEqual({ path: '/sys/fs/cgroup/cpu,cpuacct', version: 1 });
+  expect(parentCgroup('memory', root)).toEqual({ path: '/sys/fs/cgroup/memory/job', version: 1 });
+  expect(parentCgroup('cpu', root)).toEqual({ path: '/sys/fs/cgroup/cpu,cpuacct', version: 1 });
 });

@@ -1,6 +1,5 @@
 /**
- * A cgroup (v1 or v2) that limits one member, as a container runtime would. It is a child of this process's cgroup, so
- * the limits of that one still apply.
+ * A cgroup (v1 or v2) that limits one member, as a container runtime would.
  */
 import { randomUUID } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync, rmdirSync, writeFileSync } from 'node:fs';
@@ -25,11 +24,12 @@ const periodUs = 100_000;
 const read = (...file: string[]): string => readFileSync(path.join(...file), 'utf8');
 
 /**
- * Returns this process's cgroup for a controller.
+ * Returns the cgroup in which to create a child. In v1, that is this process's own, whose limits then still apply. In v2,
+ * only the root can both hold processes and limit its children, so it is the nearest ancestor that enables both controllers.
  * @param proc stands in for /proc/self
- * @throws if the children of that cgroup cannot use the controller
+ * @throws if there is none
  */
-export function ownCgroup(controller: Controller, proc = '/proc/self'): Directory {
+export function parentCgroup(controller: Controller, proc = '/proc/self'): Directory {
   const groups = [...read(proc, 'cgroup').matchAll(/^\d+:([^:]*):(.*)$/gm)];
   const v1 = groups.find(([, controllers = '']) => controllers.split(',').includes(controller));
   const own = (v1 ?? groups.find(([, controllers]) => controllers === ''))?.[2];
@@ -39,11 +39,14 @@ export function ownCgroup(controller: Controller, proc = '/proc/self'): Director
     [];
   if (!own || !root || !mountPoint) throw new Error(`the ${controller} controller of cgroups is not mounted`);
   const directory = path.join(mountPoint, path.relative(root, own));
-  if (!v1 && !read(directory, 'cgroup.subtree_control').split(/\s/).includes(controller))
-    throw new Error(
-      `the children of ${directory} have no ${controller} controller: with cgroup v2, start this from a shell in the host's root cgroup`,
-    );
-  return { path: directory, version: v1 ? 1 : 2 };
+  if (v1) return { path: directory, version: 1 };
+  for (let each = directory; each.startsWith(mountPoint); each = path.dirname(each)) {
+    const enabled = read(each, 'cgroup.subtree_control').split(/\s/);
+    if (enabled.includes('memory') && enabled.includes('cpu')) return { path: each, version: 2 };
+  }
+  throw new Error(
+    `no cgroup above ${directory} enables the memory and cpu controllers; start a container with --cgroupns=host`,
+  );
 }
 
 export class Cgroup {
@@ -53,7 +56,7 @@ export class Cgroup {
   constructor({ memoryBytes, cores }: CgroupLimits, proc?: string) {
     const name = `quorate-test-${randomUUID()}`;
     const create = (controller: Controller): void => {
-      const parent = ownCgroup(controller, proc);
+      const parent = parentCgroup(controller, proc);
       const directory = { ...parent, path: path.join(parent.path, name) };
       mkdirSync(directory.path, { recursive: true });
       this.directories.set(controller, directory);

@@ -43,7 +43,7 @@ const recipes: Record<string, Recipe> = {
   root: { check: ['unshare', '--net', '--mount', 'true'] },
   cgroups: {
     check: shell(`test -w /sys/fs/cgroup/memory -a -w /sys/fs/cgroup/cpu ||
-      grep -w memory "/sys/fs/cgroup$(sed -n 's/^0:://p' /proc/self/cgroup)/cgroup.subtree_control" | grep -w cpu`),
+      grep -w memory /sys/fs/cgroup/cgroup.subtree_control | grep -w cpu`),
   },
   'full-clone': { check: shell('test "$(git rev-parse --is-shallow-repository)" = false') },
 
