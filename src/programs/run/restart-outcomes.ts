@@ -20,6 +20,8 @@ export function reasonOf(stage: keyof typeof reasons, changeId: string): string 
 export class RestartOutcomes {
   /** The instances that failed or disappeared in their restart, and have not served since. */
   readonly lost = new Set<string>();
+  /** The runs that failed with the change, as leases by instance ID. They may serve with other configuration by now. */
+  readonly failed = new Map<string, string>();
   private readonly restarting = new Set<string>();
 
   /** @param revision the events up to this revision have been observed, or precede the change */
@@ -41,12 +43,20 @@ export class RestartOutcomes {
   }
 
   private onUpdate(instance: Instance): void {
-    const { id, status, statusReason } = instance;
+    const { id, lease, status, statusReason } = instance;
     const wasRestarting = this.restarting.delete(id);
-    if (statusReason === reasonOf('restarting', this.changeId)) this.restarting.add(id);
-    else if (statusReason === reasonOf('failed', this.changeId)) this.lost.add(id);
-    // A run that ends reports DOWN, and is then removed.
-    else if (status === 'DOWN' && wasRestarting) this.lost.add(id);
-    else if (isUsable(instance)) this.lost.delete(id);
+    if (statusReason === reasonOf('restarting', this.changeId)) {
+      this.restarting.add(id);
+      this.failed.delete(id);
+    } else if (statusReason === reasonOf('failed', this.changeId)) {
+      this.lost.add(id);
+      this.failed.set(id, lease);
+    } else if (status === 'DOWN' && wasRestarting) {
+      // A run that ends reports DOWN, and is then removed.
+      this.lost.add(id);
+    } else if (isUsable(instance)) {
+      this.lost.delete(id);
+      if (this.failed.get(id) !== lease) this.failed.delete(id);
+    }
   }
 }

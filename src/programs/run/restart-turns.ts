@@ -24,7 +24,7 @@ export function changeIdOf(documents: Documents): string {
 }
 
 export class RestartTurns {
-  /** The last change that cost an instance. It stays rejected until that instance is back. */
+  /** The last change that an instance failed with, or did not come back from. */
   private harmful: RestartOutcomes | undefined;
   private isWaiting = false;
 
@@ -64,7 +64,7 @@ export class RestartTurns {
       stop.throwIfAborted();
     } finally {
       history.close();
-      if (outcomes.lost.size > 0) this.harmful = outcomes;
+      if (outcomes.lost.size + outcomes.failed.size > 0) this.harmful = outcomes;
     }
   }
 
@@ -74,6 +74,8 @@ export class RestartTurns {
     let reported: string | undefined;
     let sentWith: string | undefined;
     await this.follow(signal, async (instances, changedAt) => {
+      // Until the history has caught up, it may show a failure that has since been resolved.
+      if ([...instances.values()].some(({ revision }) => revision > outcomes.revision)) return false;
       const own = instances.get(id);
       const others = [...instances.values()].filter((each) => each !== own);
       if (!isRollback) checkOthers(others, outcomes, id);
@@ -154,15 +156,17 @@ export class RestartTurns {
   }
 }
 
-function checkOthers(others: readonly Instance[], { changeId, lost }: RestartOutcomes, ownId: string): void {
-  const failed = others.find(({ statusReason }) => statusReason === reasonOf('failed', changeId));
-  if (failed) {
-    lost.add(failed.id);
-    throw new Rejection(`not restarted, because ${failed.id} failed to start with this configuration`, { retry: true });
-  }
-  const missing = [...lost].find((id) => id !== ownId && !others.some((each) => each.id === id && isUsable(each)));
-  if (missing !== undefined)
-    throw new Rejection(`not restarted, because ${missing} did not come back from its restart`, { retry: true });
+function checkOthers(others: readonly Instance[], { changeId, lost, failed }: RestartOutcomes, ownId: string): void {
+  const reject = (id: string | undefined, cause: string): void => {
+    if (id !== undefined) throw new Rejection(`not restarted, because ${id} ${cause}`, { retry: true });
+  };
+  const hasFailed = 'failed to start with this configuration';
+  const reporting = others.find(({ statusReason }) => statusReason === reasonOf('failed', changeId));
+  if (reporting) lost.add(reporting.id);
+  reject(reporting?.id, hasFailed);
+  const isMissing = (id: string) => id !== ownId && !others.some((each) => each.id === id && isUsable(each));
+  reject([...lost].find(isMissing), 'did not come back from its restart');
+  reject(others.find(({ id, lease }) => failed.get(id) === lease)?.id, hasFailed);
 }
 
 function isAhead({ id, status, statusReason, revision }: Instance, own: Instance): boolean {

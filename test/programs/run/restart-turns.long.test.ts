@@ -7,6 +7,7 @@ import { until } from '../../support/until.js';
 
 const restarting = ['DRAINING', 'restart for new configuration c1'] as const;
 const failed = ['DRAINING', 'did not start with configuration c1'] as const;
+const another = ['DRAINING', 'restart for new configuration c0'] as const;
 const down = ['DOWN', ''] as const;
 const up = ['UP', ''] as const;
 type Step = readonly [InstanceStatus, string] | 'gone';
@@ -49,6 +50,8 @@ const histories: [string, Step[], RegExp][] = [
   ['fails and disappears', [failed, 'gone'], rejected],
   ['ends', [down, 'gone'], rejected],
   ['disappears', ['gone'], rejected],
+  ['fails, and then applies another change', [failed, another, up], rejected],
+  ['fails, and succeeds in a second try', [failed, restarting, up], /^granted$/],
   ['returns', [up], /^granted$/],
   ['returns, and is scaled down', [up, 'gone'], /^granted$/],
 ];
@@ -60,7 +63,10 @@ describe.each(histories)('an instance that restarts and %s', (_name, steps, expe
     const result = take();
     await until('it waits', () => reports.length > 0);
     await play(other, steps);
-    expect(await result).toMatch(expected);
+    // A failure that is resolved may have been seen, and the rejection is then retried.
+    const first = await result;
+    if (expected === rejected || !steps.includes(failed)) expect(first).toMatch(expected);
+    expect(await take()).toMatch(expected);
   });
 
   it('before this one receives the change', async () => {
@@ -68,6 +74,15 @@ describe.each(histories)('an instance that restarts and %s', (_name, steps, expe
     await play(other, [restarting, ...steps]);
     expect(await take()).toMatch(expected);
   });
+});
+
+it('a failure ends when a new run of that instance serves', async () => {
+  const { other, take, register } = await pair();
+  await play(other, [restarting, failed, another, up]);
+  expect(await take()).toMatch(/other failed to start/);
+  await other.close();
+  await register();
+  expect(await take()).toBe('granted');
 });
 
 it('a loss outlasts a compaction, concerns only its change, and ends when the instance is back', async () => {
