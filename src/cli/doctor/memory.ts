@@ -18,8 +18,8 @@ export function checkMemberMemory({ name, memory, memoryBytes, memoryLimitBytes 
         'memory',
         name,
         'warning',
-        `rejected ${counted(memory.recentRejections, 'request')} in the last minute, because ${size(memory.limitBytes)} leaves little room for buffers`,
-        `${advice}, or send fewer large requests at a time`,
+        `rejected ${counted(memory.recentRejections, 'request')} in the last minute, because ${size(memory.limitBytes)} leaves little room for buffers and validation`,
+        `${advice}, or send smaller requests, and fewer at a time`,
       ),
     );
   return findings;

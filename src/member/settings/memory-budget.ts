@@ -23,7 +23,7 @@ export function holdingOf(configured: number | undefined, heapBytes: number): Me
   if (configured === undefined) return { quotaBytes: quotaOf(heapBytes), maxBytes };
   if (configured <= maxBytes) return { quotaBytes: configured, maxBytes };
   throw new FatalError(
-    `the quota is ${mebibytes(configured)}, but the V8 heap of ${mebibytes(heapBytes)} can hold only ${mebibytes(maxBytes)} of data: lower the quota, or start the member with NODE_OPTIONS=--max-old-space-size=${heapMiBFor(configured)}`,
+    `the quota is ${mebibytes(configured)}, but the V8 heap of ${mebibytes(heapBytes)} can hold only ${mebibytes(maxBytes)} of data: lower the quota, or give the member enough memory and start it with NODE_OPTIONS=--max-old-space-size=${heapMiBFor(configured)}`,
     ExitCode.SETTINGS,
   );
 }

@@ -15,7 +15,7 @@ test('the quota comes from the settings, or else from the heap size', () => {
 
 test('rejects a quota too large for the heap, and suggests a heap size', () => {
   expect(() => holdingOf(2_000 * MiB, 1_000 * MiB)).toThrow(
-    /^the quota is 2000 MiB, but the V8 heap of 1000 MiB can hold only [\d.]+ MiB of data: lower the quota, or start the member with NODE_OPTIONS=--max-old-space-size=\d+$/,
+    /^the quota is 2000 MiB, but the V8 heap of 1000 MiB can hold only [\d.]+ MiB of data: lower the quota, or give the member enough memory and start it with NODE_OPTIONS=--max-old-space-size=\d+$/,
   );
 });
 
