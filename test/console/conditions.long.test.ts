@@ -320,15 +320,13 @@ it('names the instances with an invalid address until they are corrected or remo
   };
   add('a', { address: 'http://127.0.0.1' });
   add('b', { address: '127.0.0.1:8080' }, 5_000);
-  await expect
-    .poll(found)
-    .toMatchObject([
-      {
-        of: 'prod/web',
-        state: 'warning',
-        found: expect.stringContaining('a ("http://127.0.0.1") and b ("127.0.0.1:8080")'),
-      },
-    ]);
+  await expect.poll(found).toMatchObject([
+    {
+      of: 'prod/web',
+      state: 'warning',
+      found: expect.stringContaining('a ("http://127.0.0.1") and b ("127.0.0.1:8080")'),
+    },
+  ]);
   add('a');
   await expect.poll(found).toMatchObject([{ found: expect.stringMatching(/^1 instance .*: b \(/) }]);
   replica.advance(6_000);
