@@ -19,7 +19,7 @@ const reportMs = 2_000;
 interface Parts {
   readonly persister: Pick<Persister, 'busy'>;
   readonly syncTime: Pick<SyncTime, 'watch'>;
-  readonly reports: Pick<MemberReports, 'conditionOf'>;
+  readonly reports: Pick<MemberReports, 'fitnessOf'>;
   readonly alarms: Pick<Alarms, 'list' | 'set'>;
   readonly members: { readonly list: readonly { readonly id: MemberId; readonly name: string }[] };
 }
@@ -94,7 +94,7 @@ export class DiskStall {
     const { reports, members, alarms } = this.parts;
     const before = alarms.list.filter(({ kind }) => kind === 'diskstall');
     const raised = members.list.flatMap(({ id, name }): Alarm | [] => {
-      if (!reports.conditionOf(id)?.isStalled) return [];
+      if (!reports.fitnessOf(id)?.isStalled) return [];
       const message = `the disk of ${name} is not completing writes, so ${name} does not count toward the quorum: check the disk, or replace the member`;
       const since = before.find(({ member }) => member === id)?.since ?? this.options.scheduler.wall();
       return { kind: 'diskstall', member: id, since, message };

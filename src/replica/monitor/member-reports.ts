@@ -1,5 +1,5 @@
 /**
- * Exchanges each member's condition with the others, and derives from it which members the quorum can do without.
+ * Exchanges each member's fitness with the others, and derives from it which members the quorum can do without.
  * Older versions read only the disk fields of a report, so reports need no feature level.
  */
 import type { MemberId } from '../../base/ids.js';
@@ -64,7 +64,7 @@ interface Cluster {
   level(): number;
   membership(): Membership;
   members(): readonly { readonly id: MemberId }[];
-  ownCondition(): MemberFitness;
+  ownFitness(): MemberFitness;
   ownReport(): Report;
 }
 
@@ -99,8 +99,8 @@ export class MemberReports {
   }
 
   /** Returns undefined for a peer that is down or silent. */
-  conditionOf(member: MemberId): MemberFitness | undefined {
-    return member === this.self ? this.cluster.ownCondition() : this.reports.get(member);
+  fitnessOf(member: MemberId): MemberFitness | undefined {
+    return member === this.self ? this.cluster.ownFitness() : this.reports.get(member);
   }
 
   /** Returns true if this member is a learner, or if the other active voters that pass the test form a quorum. */
@@ -126,7 +126,7 @@ export class MemberReports {
       ids.toSorted((a, b) => (capacityOf(a) === capacityOf(b) ? 0 : capacityOf(a) - capacityOf(b)));
     if (!this.allowsSteppingAside) return weakestFirst(this.cluster.members().map(({ id }) => id))[0];
     const { voters } = this.cluster.membership();
-    const active = voters.filter((id) => this.conditionOf(id)?.isActive);
+    const active = voters.filter((id) => this.fitnessOf(id)?.isActive);
     const needed = majority(voters.length);
     const ranked = weakestFirst(active.length >= needed ? active : voters);
     const weakest = ranked.at(-needed);
@@ -173,9 +173,9 @@ export class MemberReports {
 function encode({ disk, data, phase, shortage, isActive, takesWork, isStalled }: Report): Uint8Array {
   // Older versions read only `active`, and must take over the health checks of a member that is not current.
   const activity = { active: isActive && takesWork, activeButBehind: isActive && !takesWork };
-  const condition = { phase: phases.indexOf(phase), shortage: shortages.indexOf(shortage), ...activity };
+  const fitness = { phase: phases.indexOf(phase), shortage: shortages.indexOf(shortage), ...activity };
   const space = { ...disk, state: diskStates.indexOf(disk.state), largestUse: diskUses.indexOf(disk.use) };
-  return DiskReport.encode({ ...space, ...condition, stalled: isStalled, ...data });
+  return DiskReport.encode({ ...space, ...fitness, stalled: isStalled, ...data });
 }
 
 function decode(bytes: Uint8Array): Report {

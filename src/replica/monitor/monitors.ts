@@ -55,7 +55,7 @@ export class Monitors {
       level: () => machine().level,
       membership: () => consensus.status.membership,
       members: () => peers.list,
-      ownCondition: () => this.stepAside,
+      ownFitness: () => this.stepAside,
       ownReport: () => this.stepAside.report,
     });
     const consumerText = (): string => largestConsumerText(machine(), 'disk');
@@ -101,23 +101,23 @@ export class Monitors {
     return this.reports.newestData?.appliedIndex ?? 0;
   }
 
-  /** True if a connected peer is too old to read reports, and so leaves work to this member whatever its condition. */
+  /** True if a connected peer is too old to read reports, and so leaves work to this member whatever its fitness. */
   get hasPeerWithoutReports(): boolean {
     return this.deps.peers.list.some(({ id }) => this.isWithoutReports(id));
   }
 
   hasSteppedAside(member = this.options.identity.memberId): boolean {
-    return (this.reports.conditionOf(member)?.phase ?? 'serving') !== 'serving';
+    return (this.reports.fitnessOf(member)?.phase ?? 'serving') !== 'serving';
   }
 
   hasStalledDisk(member = this.options.identity.memberId): boolean {
-    return this.reports.conditionOf(member)?.isStalled === true;
+    return this.reports.fitnessOf(member)?.isStalled === true;
   }
 
   /** Reports alone do not suffice: a starved member sends them late, and older versions send none. */
   hearsFrom(member: MemberId): boolean {
     if (!this.deps.reaches(member)) return false;
-    if (this.reports.conditionOf(member)) return true;
+    if (this.reports.fitnessOf(member)) return true;
     const { raft } = this.deps.consensus;
     const { leader, leaderSilenceTicks } = raft.status();
     if (member === leader) return leaderSilenceTicks < this.options.electionTicks;
@@ -130,14 +130,14 @@ export class Monitors {
    */
   isActivePeer(peer: MemberId): boolean {
     if (this.isWithoutReports(peer)) return true;
-    const condition = this.options.transport.statusOf(peer) && this.reports.conditionOf(peer);
-    return condition?.isActive === true && condition.takesWork;
+    const fitness = this.options.transport.statusOf(peer) && this.reports.fitnessOf(peer);
+    return fitness?.isActive === true && fitness.takesWork;
   }
 
   /** Returns true if a peer is active and not about to step aside. */
   isFitToLead(peer: MemberId): boolean {
-    const condition = this.reports.conditionOf(peer);
-    return condition?.isActive === true && !condition.shortage;
+    const fitness = this.reports.fitnessOf(peer);
+    return fitness?.isActive === true && !fitness.shortage;
   }
 
   /**

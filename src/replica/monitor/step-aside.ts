@@ -164,9 +164,9 @@ export class StepAside implements MemberFitness {
     const { reports, members, alarms } = this.parts;
     const before = alarms.list.filter(({ kind }) => kind === 'aside');
     const raised = members.list.flatMap(({ id, name }): Alarm | [] => {
-      const condition = reports.conditionOf(id);
-      if (!condition || condition.phase === 'serving') return [];
-      const message = asideMessage(name, condition.shortage);
+      const fitness = reports.fitnessOf(id);
+      if (!fitness || fitness.phase === 'serving') return [];
+      const message = asideMessage(name, fitness.shortage);
       const since = before.find(({ member }) => member === id)?.since ?? this.options.scheduler.wall();
       return { kind: 'aside', member: id, since, message };
     });

@@ -38,7 +38,7 @@ export interface SubscribersMessage {
 export interface ClockMessage extends Omit<ChangeMessage, 'kind'> {
   readonly kind: 'clock';
 }
-/** A member's free disk space and condition. It has no response, and its token is unused. */
+/** A member's free disk space and fitness. It has no response, and its token is unused. */
 export interface DiskMessage extends Omit<ChangeMessage, 'kind'> {
   readonly kind: 'disk';
 }

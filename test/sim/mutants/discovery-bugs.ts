@@ -369,8 +369,8 @@ export const discoveryBugs: readonly Mutant[] = [
     edits: [
       {
         file: 'src/replica/monitor/monitors.ts',
-        find: 'return condition?.isActive === true && condition.takesWork;',
-        replace: 'return condition !== undefined && !this.hasSteppedAside(peer);',
+        find: 'return fitness?.isActive === true && fitness.takesWork;',
+        replace: 'return fitness !== undefined && !this.hasSteppedAside(peer);',
       },
     ],
     seeds: 20,
