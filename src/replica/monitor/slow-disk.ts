@@ -15,19 +15,18 @@ import type { DiskStall } from './disk-stall.js';
 /** Minimum interval between the warnings for one cause, so that they do not flood the log. */
 const warnIntervalMs = 60_000;
 
-const slowWrite = 'a write is taking longer than raft.election';
 const messages = {
   disk: {
     transfer: 'the disk is stalled; transferring leadership',
-    slow: `slow disk: ${slowWrite}, which delays changes`,
+    slow: 'slow disk: a write is taking longer than raft.election, which delays changes',
   },
   cpu: {
     transfer: 'this member is short of CPU time; transferring leadership',
-    slow: `this member is short of CPU time, so ${slowWrite}`,
+    slow: 'this member is short of CPU time, so a write is taking longer than raft.election',
   },
   pause: {
     transfer: 'this process was paused or busy during a write; transferring leadership',
-    slow: `this process was paused or busy, so ${slowWrite}`,
+    slow: 'this process was paused or busy, so a write is taking longer than raft.election',
   },
 };
 type Cause = keyof typeof messages;
