@@ -1,4 +1,4 @@
-/** What the operating system reports about this process's CPU time. Only Linux reports waits and quotas. */
+/** Reads this process's CPU usage from the operating system. Only Linux reports waits and quotas. */
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { platform } from './platform.js';
