@@ -108,6 +108,7 @@ export class Registration {
   private ending = false;
   private closing: Promise<void> | undefined;
   private isReplaced = false;
+  private closeFailure: unknown;
 
   /** @internal Created by `registry.register()`. */
   constructor(
@@ -176,6 +177,11 @@ export class Registration {
   /** True if a newer registration has replaced this one. */
   get replaced(): boolean {
     return this.isReplaced;
+  }
+
+  /** @internal The error that kept close() from deregistering the instance, if any. */
+  get closeError(): unknown {
+    return this.closeFailure;
   }
 
   /** Changes the instance's status. Later re-registrations keep the new status. */
@@ -269,11 +275,14 @@ export class Registration {
     const { namespace, service, id } = this.data;
     // Wait for a re-registration in flight, which could otherwise succeed after the deregistration.
     const settled = this.restoring === undefined || (await within(this.restoring, timeoutMs));
-    if (settled && this.leaseId !== '' && this.options?.deregisterOnClose !== false) {
+    if (!settled)
+      this.closeFailure = new QuorateError('DEADLINE_EXCEEDED', `a re-registration did not end within ${timeoutMs} ms`);
+    else if (this.leaseId !== '' && this.options?.deregisterOnClose !== false) {
       try {
         await this.calls.deregister({ namespace, service, id }, { lease: this.leaseId, timeoutMs, signal });
       } catch (error) {
         const reason = reasonOf(error);
+        if (reason !== 'INSTANCE_NOT_FOUND') this.closeFailure = error;
         if (reason !== 'INSTANCE_NOT_FOUND' && reason !== 'LEASE_MISMATCH')
           log.warn(
             { namespace, service, id, error: errorMessage(error) },

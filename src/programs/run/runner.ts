@@ -13,6 +13,7 @@ import type { Registration, RegistrationState } from '../../client/registry/regi
 import type { Check } from '../../probes/check.js';
 import { CommandError } from '../../terminal/exit-codes.js';
 import { drainedText, pendingText, unconfirmedText } from '../../terminal/output/drained.js';
+import { notDeregisteredText } from '../../terminal/output/not-deregistered.js';
 import { waitForEmptyBacklog } from './backlog.js';
 import { killAfterMs, type Program } from './program.js';
 import { aborted, type Signals } from './signals.js';
@@ -88,7 +89,8 @@ export async function runRegistered(
       );
     if (!signals.ended.aborted && !replaced) await reportCrash(registration, await exited.catch(() => 1));
     await registration.close({ timeoutMs: deregisterMs });
-    if (!replaced) options.report('deregistered', 'deregistered');
+    if (registration.closeError) options.report('trouble', notDeregisteredText(registration.closeError));
+    else if (!registration.replaced) options.report('deregistered', 'deregistered');
   }
   signals.handOver();
   return exited;
@@ -138,8 +140,10 @@ async function register(
     if (state === 'reregistered') report('registered', 'registered again');
   };
   const onError = ({ message }: Error) => report('trouble', `cannot keep the registration; retrying: ${message}`);
-  const onReplaced = () =>
-    report('replaced', 'replaced by a newer registration with the same ID; the program keeps running unregistered');
+  const onReplaced = () => {
+    const outlook = stop.aborted ? '' : '; the program keeps running unregistered';
+    report('replaced', `replaced by a newer registration with the same ID${outlook}`);
+  };
   while (!stop.aborted) {
     try {
       const registration = await client.registry.register(instance, {
@@ -184,15 +188,17 @@ async function waitForConsumers(registration: Registration, reason: string, opti
   report('draining', 'draining');
   try {
     let drained = await wait(drainMs);
+    let extensionMs = 0;
     if (drained.remainingMs && options.drainMs === undefined) {
       report('draining', `still draining: ${pendingText(drained)}`);
-      drained = await wait(restOfDrainMs(drained.remainingMs));
+      extensionMs = restOfDrainMs(drained.remainingMs);
+      drained = await wait(extensionMs);
     }
     const warning = unconfirmedText(drained, options.instance);
     if (warning !== '') report('trouble', warning);
     const pending = pendingText(drained);
     if (pending === '') report('drained', `drained: ${drainedText(drained)}`);
-    else report('trouble', `not all consumers acknowledged the drain within ${formatDuration(drainMs)}: ${pending}`);
+    else report('trouble', `not drained within ${formatDuration(drainMs + extensionMs)}: ${pending}`);
   } catch (error) {
     report('trouble', `not drained: ${errorMessage(error)}`);
   }

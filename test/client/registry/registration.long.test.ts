@@ -204,6 +204,7 @@ describe('a registration', () => {
     for (const member of cluster.members) member.kill();
     await cutOff.close({ timeoutMs: 50 });
     expect(cutOff.state).toBe('closed');
+    expect(cutOff.closeError).toBeInstanceOf(Error);
   });
 
   test('is left to expire on close with deregisterOnClose: false', async () => {
@@ -399,6 +400,17 @@ describe('a registration', () => {
     respond?.();
     await closing;
     expect(deregistered.map(({ lease }) => lease)).toEqual(['cc']);
+    expect(registration.closeError).toBeUndefined();
+  });
+
+  test('closed during a re-registration that hangs does not count as deregistered', async () => {
+    const registration = await cluster.client().registry.register(instance, { ttlMs, onStateChange() {} });
+    for (const member of cluster.members) member.onUnary(registryService.register, () => {});
+    leases.clear();
+    await until('it is lost', () => registration.state === 'lost');
+    await registration.close({ timeoutMs: 50 });
+    expect(deregistered).toEqual([]);
+    expect(registration.closeError).toMatchObject({ reason: 'DEADLINE_EXCEEDED' });
   });
 
   test('survives a listener that throws', async () => {

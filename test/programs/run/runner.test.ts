@@ -1,7 +1,7 @@
-/** Shutdown races in `quorate run`. */
-import { afterEach, beforeEach, expect, it } from 'vitest';
+/** The shutdown of `quorate run`: its races, and what it reports. */
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { platform } from '../../../src/base/system/platform.js';
-import { runRegistered } from '../../../src/programs/run/runner.js';
+import { type RunOptions, runRegistered } from '../../../src/programs/run/runner.js';
 import { type DeregisterRequest, registryService } from '../../../src/wire/proto/gen/quorate.js';
 import { FakeCluster } from '../../client/fake-server.js';
 import { startBusyServer } from '../../support/busy-server.js';
@@ -16,7 +16,7 @@ beforeEach(async () => {
 afterEach(() => cluster.stop());
 
 /** Starts a run with a fake program that exits on request. */
-function begin(port = instance.port) {
+function begin(overrides: Partial<RunOptions> = {}) {
   const ended = new AbortController();
   const hurried = new AbortController();
   let exit = (_code: number) => {};
@@ -25,20 +25,25 @@ function begin(port = instance.port) {
   });
   const program = { exited, running: true, stop: () => Promise.resolve() };
   const said: string[] = [];
+  const lines: string[] = [];
   const done = runRegistered(
     program,
     { ended: ended.signal, forced: hurried.signal, terminationSignal: 'SIGTERM', handOver: () => exit(3) },
     {
       client: cluster.client(),
-      instance: { ...instance, port },
+      instance,
       startChecks: [],
       ttlMs: 10_000,
       startupTimeoutMs: undefined,
       drainMs: 1_000,
-      report: (event) => said.push(event),
+      report: (event, message) => {
+        said.push(event);
+        lines.push(`${event}: ${message}`);
+      },
+      ...overrides,
     },
   );
-  return { done, said, end: () => ended.abort(), hurry: () => hurried.abort() };
+  return { done, said, lines, exit, end: () => ended.abort(), hurry: () => hurried.abort() };
 }
 
 it('a registration in flight at shutdown is deregistered', async () => {
@@ -88,10 +93,67 @@ it.runIf(platform.hasProcFs)('stops the program only once it has accepted its qu
     call.respond({});
     server.release();
   });
-  const { done, said, end } = begin(server.port);
+  const { done, said, end } = begin({ instance: { ...instance, port: server.port } });
   await until('it has registered', () => said.includes('registered'));
   end();
   await done;
   expect(server.isAccepting()).toBe(true);
   expect(said).toEqual(['registered', 'draining', 'drained', 'deregistered']);
+});
+
+describe('the report of a shutdown', () => {
+  const replaced = 'replaced: replaced by a newer registration with the same ID';
+
+  beforeEach(() => {
+    const member = cluster.member(0);
+    member.onUnary(registryService.register, (_request, call) => call.respond({ lease: 'aa', ttlMs: 10_000 }));
+    member.onUnary(registryService.drain, (_request, call) => call.respond({}));
+    member.onUnary(registryService.deregister, (_request, call) => call.respond({}));
+  });
+
+  /** Returns what a run reports after its registration, without the start of the drain. */
+  async function stopped(overrides?: Partial<RunOptions>, crashes = false): Promise<string[]> {
+    const { done, lines, exit, end } = begin(overrides);
+    await until('it has registered', () => lines.length > 0);
+    if (crashes) exit(1);
+    else end();
+    await done;
+    return lines.slice(crashes ? 1 : 2);
+  }
+
+  it.each([
+    ['PERMISSION_DENIED', /^trouble: deregistration failed, so the instance may stay until its lease expires: ./],
+    ['LEASE_MISMATCH', /^trouble: not deregistered: a newer registration with the same ID has replaced/],
+    ['INSTANCE_NOT_FOUND', /^deregistered: deregistered$/],
+  ])('follows a deregistration that ends with %s', async (reason, line) => {
+    cluster.member(0).onUnary(registryService.deregister, (_request, call) => call.reject(reason));
+    expect(await stopped()).toEqual([expect.stringMatching(/^drained: /), expect.stringMatching(line)]);
+  });
+
+  it('does not say that the program keeps running if the drain finds the instance replaced', async () => {
+    cluster.member(0).onUnary(registryService.drain, (_request, call) => call.reject('LEASE_MISMATCH'));
+    expect(await stopped()).toEqual([replaced, expect.stringMatching(/^trouble: not drained: /)]);
+  });
+
+  it('claims no deregistration if the report of a crash finds the instance replaced', async () => {
+    cluster.member(0).onUnary(registryService.setStatus, (_request, call) => call.reject('LEASE_MISMATCH'));
+    expect(await stopped({}, true)).toEqual([replaced]);
+  });
+
+  it('does not blame consumers that have acknowledged the drain', async () => {
+    const drained = { subscribers: 1, acknowledged: 1, remainingMs: 4_000 };
+    cluster.member(0).onUnary(registryService.drain, (_request, call) => call.respond(drained));
+    expect(await stopped()).toContain('trouble: not drained within 1s: consumers may use cached lists for another 4s');
+  });
+
+  it('counts the extension of a drain', async () => {
+    const drained = { subscribers: 1, acknowledged: 0, missing: ['stuck'] };
+    const remaining = [10_000, 0];
+    cluster
+      .member(0)
+      .onUnary(registryService.drain, (_request, call) => call.respond({ ...drained, remainingMs: remaining.shift() }));
+    expect(await stopped({ drainMs: undefined })).toContain(
+      'trouble: not drained within 30s: no acknowledgment from stuck',
+    );
+  });
 });

@@ -6,6 +6,7 @@ import type { RegistrationState } from '../../../client/registry/registration.js
 import { aborted } from '../../../programs/run/signals.js';
 import { callCommand } from '../../../terminal/call.js';
 import { CommandError, CommandExit } from '../../../terminal/exit-codes.js';
+import { notDeregisteredText } from '../../../terminal/output/not-deregistered.js';
 import { duration, instanceAddress, type ServiceName, serviceName } from '../../../terminal/parse.js';
 import { withClient } from '../../../terminal/session.js';
 import type { Terminal } from '../../../terminal/terminal.js';
@@ -81,7 +82,8 @@ Examples:
         if (registration.replaced)
           throw new CommandError(`${full}: replaced by a newer registration with the same ID`, CommandExit.FAILED);
         await registration.close();
-        if (!format) terminal.write(`${full}: deregistered\n`);
+        if (registration.closeError) terminal.writeError(`${full}: ${notDeregisteredText(registration.closeError)}`);
+        else if (!format) terminal.write(`${full}: deregistered\n`);
       }),
     );
 }
