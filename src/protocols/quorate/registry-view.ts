@@ -2,7 +2,6 @@
  * The view for a watch of service instances. Every message carries a checksum of the instances the client should have.
  */
 import type { Key, Revision } from '../../base/ids.js';
-import { limits } from '../../base/limits.js';
 import { withoutShare, withShare } from '../../base/registry/instance-checksum.js';
 import type { StateMachine } from '../../core/machine/state-machine.js';
 import type { Change } from '../../core/machine/types.js';
@@ -71,6 +70,10 @@ export class RegistryView implements WatchView<KeyVersion, Content> {
     return version.key.length + version.value.length;
   }
 
+  sizeOfChange(version: KeyVersion): number {
+    return this.sizeOf(version);
+  }
+
   forget(): void {
     this.shown.clear();
     this.isPopulated.fill(false);
@@ -93,8 +96,6 @@ export class RegistryView implements WatchView<KeyVersion, Content> {
   }
 
   pass(changes: readonly Change[]): boolean {
-    // One revision can change many large instances, as in an evacuation. A snapshot is sent in chunks.
-    if (changes.reduce((sum, { current }) => sum + this.sizeOf(current), 0) >= limits.clientMessageBytes) return false;
     if (this.tracksClientState) return true;
     const delta = checksumDelta(changes);
     if (delta === undefined) return false;

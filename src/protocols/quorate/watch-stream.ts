@@ -111,7 +111,7 @@ export class WatchStream<Item, Content> implements Running, WatchSink, IdleListe
       const changes = this.view.translate ? this.view.translate(revision, stored) : stored;
       if (!changes) this.resync();
       else if (this.backlog) this.collect(this.backlog, revision, changes);
-      else if (this.view.pass(changes)) {
+      else if (this.pass(changes)) {
         const message = this.messageOf(revision, changes);
         if (message) this.sendUpdate(revision, message, this.view.holdMs?.(revision, changes));
       } else this.resync();
@@ -256,6 +256,16 @@ export class WatchStream<Item, Content> implements Running, WatchSink, IdleListe
 
   // ---- changes ----
 
+  /**
+   * Returns false if the client needs a snapshot, which is sent in chunks. One revision can change more than fits in a
+   * message, as in an evacuation, an aborted release or the deletion of a range.
+   */
+  private pass(changes: readonly Change[]): boolean {
+    let bytes = 0;
+    for (const { current } of changes) bytes += this.view.sizeOfChange(current);
+    return bytes < limits.clientMessageBytes && (this.view.pass?.(changes) ?? true);
+  }
+
   private messageOf(revision: Revision, changes: readonly Change[]): Buffer | undefined {
     const { view } = this;
     let messages = encoded.get(changes);
@@ -277,7 +287,7 @@ export class WatchStream<Item, Content> implements Running, WatchSink, IdleListe
   /** Adds changes to the backlog. If they would not fit, first sends the backlog up to the previous revision. */
   private collect(backlog: Backlog, revision: Revision, changes: readonly Change[]): void {
     if (!backlog.fits(changes, limits.watchMessageBytes)) this.sendBacklog(backlog, (revision - 1) as Revision);
-    if (this.view.pass(changes)) backlog.add(revision, changes);
+    if (this.pass(changes)) backlog.add(revision, changes);
     else this.resync();
   }
 

@@ -44,6 +44,8 @@ export interface WatchView<Item, Content> {
   clientStateAt(revision: Revision): StateReader<Item> | undefined;
   /** Returns the item's approximate encoded size in bytes. */
   sizeOf(item: Item): number;
+  /** Returns the approximate encoded size in bytes of a change to this version. */
+  sizeOfChange(version: KeyVersion): number;
   /** Returns false if the client cannot resume after this revision and needs a full snapshot. */
   canResume?(after: Revision): boolean;
   /**
@@ -55,7 +57,7 @@ export interface WatchView<Item, Content> {
    * Called with all changes of a revision before any of them is sent. Returns false if the client needs a full
    * snapshot.
    */
-  pass(changes: readonly Change[]): boolean;
+  pass?(changes: readonly Change[]): boolean;
   /** Clears the tracked client state before a new snapshot. */
   forget(): void;
   /** Records that the client has these items. */

@@ -98,13 +98,13 @@ class ConfigView implements WatchView<ConfigVersion, DocumentIn[]> {
 
   clientStateAt(): undefined {}
 
-  /** An aborted release can restore more than fits in a message. A snapshot is sent in chunks. */
-  pass(changes: readonly Change[]): boolean {
-    return changes.reduce((sum, { current }) => sum + recordSize(current), 0) < limits.clientMessageBytes;
-  }
-
   sizeOf(version: ConfigVersion): number {
     return documentSize(version, true);
+  }
+
+  /** A stored record has the metadata in its value, and a release's record does not. */
+  sizeOfChange({ key, value, given }: ServedRecord): number {
+    return given ? this.sizeOf(given) : key.length + value.length;
   }
 
   forget(): void {}
@@ -163,11 +163,6 @@ class ConfigView implements WatchView<ConfigVersion, DocumentIn[]> {
       everyMs: subject.consumer ? limits.reportEveryMs : 0,
     };
   }
-}
-
-/** Estimates a version's encoded size. A stored record has the metadata in its value, and a release's record does not. */
-function recordSize({ key, value, given }: ServedRecord): number {
-  return given ? documentSize(given, true) : key.length + value.length;
 }
 
 /** Documents loaded per batch. Each one may require a disk read. */

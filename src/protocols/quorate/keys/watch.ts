@@ -1,7 +1,5 @@
 /** The Watch RPC of `quorate.v1.KeyService`. */
 import type { Key, Revision } from '../../../base/ids.js';
-import { limits } from '../../../base/limits.js';
-import type { Change } from '../../../core/machine/types.js';
 import { type Names, namesBelow, need } from '../../../core/model/grant.js';
 import type { KeyVersion } from '../../../core/model/key-version.js';
 import { checkRevision } from '../../../core/model/validate.js';
@@ -63,9 +61,8 @@ class KeyView implements WatchView<KeyVersion, RawKeyIn[]> {
     return key.length + value.length + overheadBytes;
   }
 
-  /** One etcd request can delete more keys than fit in a message. A snapshot is sent in chunks. */
-  pass(changes: readonly Change[]): boolean {
-    return changes.reduce((sum, { current }) => sum + this.sizeOf(current), 0) < limits.clientMessageBytes;
+  sizeOfChange(version: KeyVersion): number {
+    return this.sizeOf(version);
   }
 
   forget(): void {}
