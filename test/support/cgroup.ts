@@ -4,6 +4,7 @@
 import { randomUUID } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync, rmdirSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
+import { cgroupsOf } from '../../src/base/system/cgroups.js';
 
 export interface CgroupLimits {
   /** Swap is disabled, as on Kubernetes. */
@@ -30,23 +31,19 @@ const read = (...file: string[]): string => readFileSync(path.join(...file), 'ut
  * @throws if there is none
  */
 export function parentCgroup(controller: Controller, proc = '/proc/self'): Directory {
-  const groups = [...read(proc, 'cgroup').matchAll(/^\d+:([^:]*):(.*)$/gm)];
-  const v1 = groups.find(([, controllers = '']) => controllers.split(',').includes(controller));
-  const own = (v1 ?? groups.find(([, controllers]) => controllers === ''))?.[2];
-  const mounts = [...read(proc, 'mountinfo').matchAll(/^(?:\S+ ){3}(\S+) (\S+) .* - (cgroup2?) \S+ (\S+)$/gm)];
-  const [, root, mountPoint] =
-    mounts.find(([, , , type, options = '']) => (v1 ? options.split(',').includes(controller) : type === 'cgroup2')) ??
-    [];
-  if (!own || !root || !mountPoint) throw new Error(`the ${controller} controller of cgroups is not mounted`);
-  const directory = path.join(mountPoint, path.relative(root, own));
-  if (v1) return { path: directory, version: 1 };
-  for (let each = directory; each.startsWith(mountPoint); each = path.dirname(each)) {
-    const enabled = read(each, 'cgroup.subtree_control').split(/\s/);
-    if (enabled.includes('memory') && enabled.includes('cpu')) return { path: each, version: 2 };
-  }
+  const cgroups = cgroupsOf(controller, read(proc, 'cgroup'), read(proc, 'mountinfo'));
+  const [own] = cgroups;
+  if (!own) throw new Error(`the ${controller} controller of cgroups is not mounted`);
+  for (const { directory, version } of cgroups)
+    if (version === 1 || enablesBoth(directory)) return { path: directory, version };
   throw new Error(
-    `no cgroup above ${directory} enables the memory and cpu controllers; start a container with --cgroupns=host`,
+    `no cgroup above ${own.directory} enables the memory and cpu controllers; start a container with --cgroupns=host`,
   );
+}
+
+function enablesBoth(directory: string): boolean {
+  const enabled = read(directory, 'cgroup.subtree_control').split(/\s/);
+  return enabled.includes('memory') && enabled.includes('cpu');
 }
 
 export class Cgroup {

@@ -1,6 +1,6 @@
 /** Reads this process's CPU usage from the operating system. Only Linux reports waits and quotas. */
 import { readFileSync } from 'node:fs';
-import path from 'node:path';
+import { type Cgroup, cgroupsOf } from './cgroups.js';
 import { platform } from './platform.js';
 
 /** A cgroup's CPU quota, and its counters of scheduling periods. */
@@ -31,7 +31,7 @@ export class SystemCpu implements Cpu {
 
   /** The files are in memory, so reading them never waits for a disk. */
   constructor(private readonly read: ReadFile = readIfPresent) {
-    this.cgroups = cpuCgroups(read('/proc/self/cgroup') ?? '', read('/proc/self/mountinfo') ?? '');
+    this.cgroups = cgroupsOf('cpu', read('/proc/self/cgroup') ?? '', read('/proc/self/mountinfo') ?? '');
   }
 
   usedMs(): number {
@@ -65,38 +65,6 @@ export class SystemCpu implements Cpu {
     const quotaUs = Number(this.read(`${directory}/cpu.cfs_quota_us`));
     return quotaUs > 0 ? quotaUs / Number(this.read(`${directory}/cpu.cfs_period_us`)) : quotaUs;
   }
-}
-
-interface Cgroup {
-  readonly directory: string;
-  readonly version: 1 | 2;
-}
-
-/** Returns this process's cgroup of the CPU controller, followed by the ancestors that are mounted. */
-function cpuCgroups(membership: string, mountInfo: string): Cgroup[] {
-  const hasCpu = (list = '') => list.split(',').includes('cpu');
-  const groups = [...membership.matchAll(/^\d+:([^:\n]*):(.*)$/gm)];
-  // A host with both versions has each controller in only one of them.
-  const v1 = groups.find(([, controllers]) => hasCpu(controllers));
-  const own = (v1 ?? groups.find(([, controllers]) => controllers === ''))?.[2];
-  if (own === undefined) return [];
-  const mounts = mountInfo.matchAll(/^(?:\S+ ){3}(\S+) (\S+) .*- (cgroup2?) \S+ (\S+)$/gm);
-  for (const [, root = '', mountPoint = '', type, options] of mounts) {
-    if (v1 ? !hasCpu(options) : type !== 'cgroup2') continue;
-    // A container mounts only its own part of the hierarchy.
-    const names = path.posix.relative(unescaped(root), own).split('/').filter(Boolean);
-    if (names.includes('..')) continue;
-    return Array.from({ length: names.length + 1 }, (_, up) => ({
-      directory: path.posix.join(unescaped(mountPoint), ...names.slice(0, names.length - up)),
-      version: v1 ? 1 : 2,
-    }));
-  }
-  return [];
-}
-
-/** mountinfo writes spaces and backslashes in octal. */
-function unescaped(field: string): string {
-  return field.replace(/\\([0-7]{3})/g, (_, octal: string) => String.fromCharCode(Number.parseInt(octal, 8)));
 }
 
 function readIfPresent(file: string): string | undefined {
