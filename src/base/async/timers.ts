@@ -34,6 +34,17 @@ export function pause(ms: number, signal?: AbortSignal): Promise<void> {
   });
 }
 
+/** Returns true if the promise resolves within the timeout. The promise must not reject. */
+export function within(promise: Promise<void>, ms: number): Promise<boolean> {
+  return new Promise((resolve) => {
+    const timer = setLongTimeout(() => resolve(false), ms);
+    void promise.then(() => {
+      timer.cancel();
+      resolve(true);
+    });
+  });
+}
+
 /** Like `AbortSignal.timeout`, for any delay. It does not keep the process alive. */
 export function timeoutSignal(ms: number): AbortSignal {
   const controller = new AbortController();

@@ -1,6 +1,6 @@
 /** Keeps an instance registered until the registration is closed. */
 
-import { setLongTimeout } from '../../base/async/timers.js';
+import { within } from '../../base/async/timers.js';
 import { Code, QuorateError, type Reason } from '../../base/errors.js';
 import { silentLog } from '../../base/log.js';
 import { isValidAddress } from '../../base/registry/host.js';
@@ -462,15 +462,4 @@ export class Registration {
 /** Returns true if the data itself is invalid, so that retrying cannot succeed. */
 function isInvalidData(error: unknown): boolean {
   return error instanceof TypeError || (error instanceof QuorateError && error.code === Code.INVALID_ARGUMENT);
-}
-
-/** Returns true if the promise resolves within the timeout. The promise must not reject. */
-function within(promise: Promise<void>, ms: number): Promise<boolean> {
-  return new Promise((resolve) => {
-    const timer = setLongTimeout(() => resolve(false), ms);
-    void promise.then(() => {
-      timer.cancel();
-      resolve(true);
-    });
-  });
 }

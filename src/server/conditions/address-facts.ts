@@ -1,5 +1,5 @@
 /** Finds the instances with an invalid address. It keeps only those, so it needs no service index in memory. */
-import { setTimeout as pause } from 'node:timers/promises';
+import { within } from '../../base/async/timers.js';
 import type { AddressFacts } from '../../base/conditions/instances.js';
 import type { Key } from '../../base/ids.js';
 import { parseObject } from '../../base/json/json-object.js';
@@ -13,26 +13,28 @@ import type { ServiceIndex } from '../registry/service-index.js';
 
 /** A busy member must still report its other conditions, so a request waits only this long for the first scan. */
 const maxLoadMs = 2_000;
-const pollMs = 5;
 
 export class InvalidAddresses implements InstanceSubscriber {
   readonly task = 'service-catalog';
   private readonly addresses = new Map<Key, string>();
-  private state: 'unused' | 'loading' | 'loaded' = 'unused';
+  private isStarted = false;
+  private onLoaded = (): void => {};
+  private readonly loaded = new Promise<void>((resolve) => {
+    this.onLoaded = resolve;
+  });
 
   constructor(private readonly index: Pick<ServiceIndex, 'followRecords'>) {}
 
   /** Starts following the instances on first use. */
   start(): void {
-    if (this.state !== 'unused') return;
-    this.state = 'loading';
+    if (this.isStarted) return;
+    this.isStarted = true;
     this.index.followRecords(this);
   }
 
   async load(): Promise<void> {
     this.start();
-    const end = performance.now() + maxLoadMs;
-    while (this.state === 'loading' && performance.now() < end) await pause(pollMs);
+    await within(this.loaded, maxLoadMs);
   }
 
   /** Returns the services that the caller may read, in order of their keys. */
@@ -63,6 +65,6 @@ export class InvalidAddresses implements InstanceSubscriber {
   }
 
   onComplete(): void {
-    this.state = 'loaded';
+    this.onLoaded();
   }
 }
