@@ -1,7 +1,6 @@
 import type { LeaseId } from '../../../base/ids.js';
-import { parseObject } from '../../../base/json/json-object.js';
 import { since } from '../../../base/levels.js';
-import { checkedTargetOf } from '../../model/checked-target.js';
+import { checkedTargetOf, serviceChecksOf } from '../../model/checked-target.js';
 import { need } from '../../model/grant.js';
 import { instanceKey, settingsKey } from '../../model/registry-keys.js';
 import { scopes } from '../gate.js';
@@ -51,9 +50,9 @@ export const setHealth: CommandType<'setHealth', SetHealthCommand> = {
       const serviceChecks = services.get(`${namespace}/${service}`)?.settings.checked ?? false;
       const { value } = keys.newest(entry);
       const settings = serviceChecks ? keys.index.get(settingsKey(namespace, service)) : undefined;
-      const inherited = settings?.live ? parseObject(keys.newest(settings).value)?.checks : undefined;
+      const inherited = settings?.live ? serviceChecksOf(keys.newest(settings).value) : undefined;
       const isNamed = level >= since.replacedChecks && target !== undefined;
-      const isReplaced = isNamed && target !== checkedTargetOf(parseObject(value) ?? {}, inherited);
+      const isReplaced = isNamed && target !== checkedTargetOf(value, inherited);
       const json =
         isReplaced || failsByResults(value, level)
           ? undefined

@@ -1,7 +1,6 @@
 /** Tracks which instances have health checks, either their own or inherited from their service. */
 import type { Key } from '../../../base/ids.js';
-import { parseObject } from '../../../base/json/json-object.js';
-import { checkedTargetOf } from '../../../core/model/checked-target.js';
+import { checkedTargetOf, serviceChecksOf } from '../../../core/model/checked-target.js';
 import { checksWithSecrets } from '../../../core/model/health-check.js';
 import { instanceFromVersion } from '../../../core/model/instance.js';
 import type { KeyVersion } from '../../../core/model/key-version.js';
@@ -68,7 +67,7 @@ export class CheckCatalog implements InstanceSubscriber {
     const prefix = servicePrefix(namespace, service);
     const before = this.serviceChecks.has(prefix);
     const checks = checksWithSecrets(version);
-    if (checks.length > 0) this.serviceChecks.set(prefix, { checks, json: parseObject(version.value)?.checks });
+    if (checks.length > 0) this.serviceChecks.set(prefix, { checks, json: serviceChecksOf(version.value) });
     else this.serviceChecks.delete(prefix);
     if (before || checks.length > 0) this.instances.redeliver(this, prefix);
   }
@@ -102,7 +101,7 @@ export class CheckCatalog implements InstanceSubscriber {
       instance.checks.length > 0 ? checksWithSecrets(version) : (inherited?.checks ?? []),
     );
     if (checks.length === 0) return undefined;
-    const target = checkedTargetOf(parseObject(version.value) ?? {}, inherited?.json);
+    const target = checkedTargetOf(version.value, inherited?.json);
     return { instance, checks, target, hasExpired: instance.lease !== version.lease };
   }
 

@@ -89,6 +89,7 @@ describe('a result that names what it probed', () => {
   const endpoint = { address: '127.0.0.1', port: 80 };
   const other = { http: { path: '/new' } };
   const own = { ...endpoint, checks: [check] };
+  const target = checkedTargetOf(Buffer.from(JSON.stringify(own)), undefined);
 
   /** Returns true if a failure of `check` on `endpoint` is recorded for the instance and service given. */
   function isRecorded(instance: object, serviceChecks: object[], level: number, isNamed = true): boolean {
@@ -96,7 +97,7 @@ describe('a result that names what it probed', () => {
     driver.level = level;
     driver.run(putService({ checks: serviceChecks }));
     const result = setHealth('a', 'FAILING', registered(driver, instance));
-    driver.run({ ...result, ...(isNamed && { target: checkedTargetOf(own, undefined) }) });
+    driver.run({ ...result, ...(isNamed && { target }) });
     return stored(driver, 'a').health === 'FAILING';
   }
 
@@ -122,7 +123,7 @@ describe('a result that names what it probed', () => {
   });
 
   test('has a hash that never changes', () => {
-    expect(checkedTargetOf(own, undefined)).toBe(3_289_978_191);
+    expect(target).toBe(3_289_978_191);
   });
 });
 
