@@ -14,7 +14,7 @@ import type { Tuning } from '../options.js';
 import { DialGuard } from './dial-guard.js';
 import { opaque } from './opaque.js';
 import { type ChannelCallOptions, connectionDropped, ProbedChannel } from './probed-channel.js';
-import { hostOf, loadTls, pem, type TlsOptions } from './tls.js';
+import { hostOf, type LoadedTls, loadTls, pem, type TlsOptions } from './tls.js';
 import type { OpenTransport } from './transport.js';
 
 const identity = (bytes: Buffer): Buffer => bytes;
@@ -32,9 +32,8 @@ const dropped = new WeakSet<Buffer>();
 const backstopPingMs = 60_000;
 
 function openChannel(address: string, tls: TlsOptions | undefined, tuning: Tuning): ProbedChannel {
-  let loaded = loadTls(tls);
   let security = secureChannel(address, tls);
-  const haveCredentialsChanged = () => loadTls(tls) !== loaded;
+  const haveCredentialsChanged = () => loadTls(tls) !== security.loaded;
   const options: ChannelOptions = {
     'grpc.enable_channelz': 0,
     'grpc.enable_http_proxy': 0,
@@ -48,7 +47,7 @@ function openChannel(address: string, tls: TlsOptions | undefined, tuning: Tunin
   };
   const open = (more: ClientOptions) => {
     // Every redial opens a client, which need not parse the same certificates again.
-    if (haveCredentialsChanged()) [loaded, security] = [loadTls(tls), secureChannel(address, tls)];
+    if (haveCredentialsChanged()) security = secureChannel(address, tls);
     return new Client(address, new DialGuard(security.credentials), { ...options, ...security.options, ...more });
   };
   return new ProbedChannel(open, tuning, tls && haveCredentialsChanged);
@@ -116,6 +115,8 @@ function metadataOf(sent: SentMetadata): Metadata {
 export interface ChannelSecurity {
   readonly credentials: ChannelCredentials;
   readonly options: ChannelOptions;
+  /** The certificates and key in the credentials. Absent for a plaintext connection. */
+  readonly loaded?: LoadedTls;
 }
 
 /**
@@ -134,6 +135,7 @@ export function secureChannel(address: string, tls: TlsOptions | undefined): Cha
   return {
     credentials: credentials.createSsl(pem(loaded.ca), pem(loaded.key), pem(loaded.cert), verify),
     options: isName ? {} : noServerName,
+    loaded,
   };
 }
 
