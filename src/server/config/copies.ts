@@ -6,6 +6,7 @@
 
 import { StepMeter, type Steps } from '../../base/async/steps.js';
 import { asBuffer } from '../../base/bytes.js';
+import type { ValueCopy } from '../../base/documents/value-copy.js';
 import { isServed } from '../../core/machine/commands/config-forget.js';
 import { differsOnlyByLayers } from '../../core/machine/config/proposal-table.js';
 import type { StateMachine } from '../../core/machine/state-machine.js';
@@ -17,16 +18,6 @@ export interface VersionName extends DocumentName {
   readonly version: number;
 }
 
-/** `version` is 0 for the content of an unpublished proposal. */
-export interface Copy extends VersionName {
-  /** True if consumers receive it, or a proposal needs it. */
-  readonly inUse: boolean;
-  /** True if the redaction erases it: it is not in use, and the history shows that it is a copy. */
-  readonly redacted: boolean;
-  /** The open proposal that needs it. */
-  readonly proposal?: number | undefined;
-}
-
 /** Installing a Raft snapshot replaces the state machine between steps. */
 interface Host {
   readonly machine: StateMachine;
@@ -36,7 +27,7 @@ const nameOf = ({ namespace, key, version }: VersionName): VersionName => ({ nam
 const idOf = (name: VersionName): string => `${name.version} ${fullName(name)}`;
 
 /** Returns each copy after the version through which it was found. */
-export function* findCopies(host: Host, original: ConfigVersion): Steps<Copy[]> {
+export function* findCopies(host: Host, original: ConfigVersion): Steps<ValueCopy[]> {
   const search = new CopySearch(host, original);
   yield* search.findRepeated();
   yield* search.findMerged();
@@ -106,8 +97,8 @@ class CopySearch {
     this.followLinks();
   }
 
-  *withUses(): Steps<Copy[]> {
-    const proposed: Copy[] = [];
+  *withUses(): Steps<ValueCopy[]> {
+    const proposed: ValueCopy[] = [];
     const neededBy = new Map<string, number>();
     for (const { id, isOpen } of this.host.machine.proposals.heads()) {
       const { proposals } = this.host.machine;
@@ -125,9 +116,9 @@ class CopySearch {
       yield;
     }
     const { machine } = this.host;
-    const versions = [...new Map([...this.found, ...this.equal])].slice(1).map(([id, name]): Copy => {
-      const proposal = neededBy.get(id);
-      const inUse = proposal !== undefined || isServed(machine, name);
+    const versions = [...new Map([...this.found, ...this.equal])].slice(1).map(([id, name]): ValueCopy => {
+      const proposal = neededBy.get(id) ?? 0;
+      const inUse = proposal !== 0 || isServed(machine, name);
       return { ...name, inUse, redacted: !inUse && this.found.has(id), proposal };
     });
     return [...versions, ...proposed];

@@ -1,3 +1,4 @@
+import type { ValueCopy } from '../../../base/documents/value-copy.js';
 import { since } from '../../../base/levels.js';
 import { isServed } from '../../../core/machine/commands/config-forget.js';
 import { asError } from '../../../core/machine/failure.js';
@@ -5,7 +6,7 @@ import { need } from '../../../core/model/grant.js';
 import { checkConfigKey, checkNamespace, checkNotNegative } from '../../../core/model/validate.js';
 import { atLevel } from '../../../server/call/level.js';
 import type { UnaryCall } from '../../../server/call/unary-call.js';
-import { type Copy, findCopies, type VersionName } from '../../../server/config/copies.js';
+import { findCopies, type VersionName } from '../../../server/config/copies.js';
 import type { ForgetRequest, ForgetResponseIn } from '../../../wire/proto/gen/quorate.js';
 
 type ForgetCall = UnaryCall<ForgetResponseIn>;
@@ -19,7 +20,7 @@ export function onForget({ namespace, key, version }: ForgetRequest, call: Forge
   checkNotNegative(version, 'version');
   call.require(need.admin);
   const name = { namespace, key, version };
-  const finish = (all: readonly Copy[]): void =>
+  const finish = (all: readonly ValueCopy[]): void =>
     call.executeAndReply({ kind: 'configForget', ...name }, '', 'configPublish', (_result, header) => {
       const copies = all.toSorted((a, b) => Number(a.redacted) - Number(b.redacted)).slice(0, listedCopies);
       return { header, version, copies, unlistedCopies: all.length - copies.length };
@@ -38,7 +39,7 @@ export function onForget({ namespace, key, version }: ForgetRequest, call: Forge
 }
 
 /** A copy goes before the version that leads to it, so that an interrupted redaction finds the rest when it is repeated. */
-async function redactUnused(call: ForgetCall, copies: readonly Copy[]): Promise<void> {
+async function redactUnused(call: ForgetCall, copies: readonly ValueCopy[]): Promise<void> {
   const unused = copies.filter(({ redacted }) => redacted).reverse();
   for (let at = 0; at < unused.length && !call.over; at += commandsInFlight)
     await Promise.all(unused.slice(at, at + commandsInFlight).map((copy) => redact(call, copy)));
