@@ -53,8 +53,8 @@ function waitingReleases({ releases }: StateMachine, permissions: Permissions): 
 const unscheduled = new WeakSet<ProposalHead>();
 
 function stoppedProposals({ proposals }: StateMachine, permissions: Permissions): ProposalFacts[] {
-  return proposals.heads().flatMap((head) => {
-    const proposal = head.isOpen && !unscheduled.has(head) ? proposals.get(head.id) : undefined;
+  return proposals.openHeads().flatMap((head) => {
+    const proposal = unscheduled.has(head) ? undefined : proposals.get(head.id);
     if (!proposal?.terms.atMs || !isUnpublished(proposal)) {
       unscheduled.add(head);
       return [];

@@ -100,9 +100,9 @@ class CopySearch {
   *withUses(): Steps<ValueCopy[]> {
     const proposed: ValueCopy[] = [];
     const neededBy = new Map<string, number>();
-    for (const { id, isOpen } of this.host.machine.proposals.heads()) {
+    for (const { id } of this.host.machine.proposals.openHeads()) {
       const { proposals } = this.host.machine;
-      const proposal = isOpen ? proposals.get(id) : undefined;
+      const proposal = proposals.get(id);
       if (!proposal) continue;
       const mayPublish = proposal.state !== 'OUTDATED' && !proposals.findConflict(proposal);
       for (const [position, { namespace, key, base, version, derived }] of proposal.changes.entries()) {

@@ -152,8 +152,8 @@ function* coveredInReleases(call: Access, { namespace, pattern }: SchemaName, af
  * Scans the proposals of all namespaces, because a proposal for a layer includes its dependents in other namespaces.
  */
 function* coveredInProposals(call: Access, name: SchemaName, after: Revision): Generator<Covered> {
-  for (const { id, isOpen, changedAt } of call.machine.proposals.heads()) {
-    const proposal = isOpen && changedAt > after && call.machine.proposals.get(id);
+  for (const { id, changedAt } of call.machine.proposals.openHeads()) {
+    const proposal = changedAt > after && call.machine.proposals.get(id);
     if (!proposal || call.machine.proposals.findConflict(proposal)) continue;
     for (const [position, { namespace, key, base, version }] of proposal.changes.entries()) {
       // Skip outdated content: it is merged and validated again when the proposal is due.

@@ -15,9 +15,9 @@ import type { Author } from './removal.js';
 
 export const proposals: Finder = function* (search) {
   const problemOf = yield* contentProblems(search);
-  for (const { id, isOpen, namespace } of search.machine.proposals.heads().reverse()) {
+  for (const { id, namespace } of search.machine.proposals.openHeads().reverse()) {
     // The removal of a namespace deletes its own proposals.
-    const proposal = isOpen && !search.removal.namespaces.has(namespace) && search.machine.proposals.get(id);
+    const proposal = !search.removal.namespaces.has(namespace) && search.machine.proposals.get(id);
     yield;
     if (!proposal) continue;
     const cause = authorCause(search, proposal) ?? approverCause(search, proposal);

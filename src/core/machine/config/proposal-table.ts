@@ -84,6 +84,11 @@ export class ProposalTable {
     return [...heads].sort((a, b) => b.id - a.id);
   }
 
+  /** Returns the summaries of the open proposals in all namespaces, newest first. */
+  openHeads(): ProposalHead[] {
+    return this.heads().filter(({ isOpen }) => isOpen);
+  }
+
   get hasTimed(): boolean {
     return this.timed.size > 0;
   }

@@ -18,8 +18,8 @@ export function eraseQuotes({ releases, proposals, level }: Parts, name: Documen
     .filter(({ versions }) => versions.some((each) => each.key === key && [each.version, each.base].includes(version)));
   if (related.length === 0) return;
   for (const release of related) releases.eraseQuotes(release);
-  for (const { id, isOpen } of proposals.heads()) {
-    const proposal = isOpen ? proposals.get(id) : undefined;
+  for (const { id } of proposals.openHeads()) {
+    const proposal = proposals.get(id);
     if (proposal?.state !== 'OUTDATED') continue;
     const why = withoutQuote(proposal.why);
     if (why !== proposal.why && proposal.changes.some((each) => each.namespace === namespace && each.key === key))

@@ -9,8 +9,8 @@ import type { Parts } from '../parts.js';
  */
 export function holdRevivedProposals({ level, proposals, keys }: Parts, atMs: number): void {
   if (level < since.heldProposals) return;
-  for (const { id, isOpen } of proposals.heads().reverse()) {
-    const proposal = isOpen ? proposals.get(id) : undefined;
+  for (const { id } of proposals.openHeads().reverse()) {
+    const proposal = proposals.get(id);
     if (!proposal || !isScheduled(proposal) || isHeld(proposal)) continue;
     // Without `isDue`, no approval publishes it. Once it is resumed, the leader finds again that its time has come.
     proposals.write({ ...proposal, isDue: false, heldAtMs: atMs, why: message('heldAfterFork') });
