@@ -35,7 +35,8 @@ test('lists the locks that are held, each once', () => {
   ]);
 });
 
-test('lists the changes that are scheduled', () => {
+/** `apply` passes a command's changes to the survey, and returns its revision. */
+function surveyedMachine() {
   const [driver, survey] = [new Driver(), new RevivedSurvey()];
   driver.level = KNOWN_LEVEL;
   const apply = (command: Parameters<Driver['ok']>[0]): number => {
@@ -44,6 +45,11 @@ test('lists the changes that are scheduled', () => {
       survey.add({ kind: 'version', version: current });
     return driver.machine.revision;
   };
+  return { survey, apply };
+}
+
+test('lists the changes that are scheduled', () => {
+  const { survey, apply } = surveyedMachine();
   const propose = (name: string, atMs: number, untilMs = 0) => {
     const terms = { atMs, untilMs, approvals: 0, override: '' };
     return apply({ ...publish(changes({ [name]: 'x' })), kind: 'propose', terms, replaces: 0 });
@@ -58,14 +64,7 @@ test('lists the changes that are scheduled', () => {
 });
 
 test('lists the releases that are open', () => {
-  const [driver, survey] = [new Driver(), new RevivedSurvey()];
-  driver.level = KNOWN_LEVEL;
-  const apply = (command: Parameters<Driver['ok']>[0]): number => {
-    driver.ok(command, 'configPublish');
-    for (const { current } of driver.last?.changes.flatMap(({ changes }) => changes) ?? [])
-      survey.add({ kind: 'version', version: current });
-    return driver.machine.revision;
-  };
+  const { survey, apply } = surveyedMachine();
   const id = apply(begin({ open: 'x' }));
   apply(move(apply(begin({ aborted: 'x' })), 'BACK'));
   expect(revivedLines(survey.result)).toEqual([
