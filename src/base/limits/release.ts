@@ -90,6 +90,13 @@ export const releaseLimits = {
     quietMs: 30_000,
     /** A release is rolled back once a failure has come back this often, whatever else could explain it. */
     maxRepeats: 2,
+    /**
+     * A Eureka client reports DOWN when its shutdown begins, and deregisters when it ends. Spring Boot waits up to 30 s for
+     * requests in between, and the client itself 3 s.
+     */
+    eurekaShutdownMs: 40_000,
+    /** How many suspensions of a step such shutdowns can explain. A supervisor may be stopping the canaries that fail. */
+    maxShutdowns: 5,
   },
   /** The services whose request counts a release adds up. The counts of the others cover only the last window. */
   rememberedServices: 200,

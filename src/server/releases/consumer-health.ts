@@ -40,6 +40,8 @@ interface Failure {
   readonly seenIn?: 'requests';
   /** How long its requests had been failing when that became clear. */
   readonly lastedMs?: number;
+  /** See `stoppingOf`. */
+  readonly stopping?: number;
 }
 
 export interface ExaminedConsumer extends Omit<ReleaseConsumer, 'instances'> {
@@ -147,6 +149,11 @@ export function examine(machine: StateMachine, release: ReleaseStart, consumer: 
   };
 }
 
+/** Returns the create revision of the consumer's failing instance, if that may only be shutting down. */
+export function stoppingOf({ health }: Pick<ExaminedConsumer, 'health'>): number | undefined {
+  return health.kind === 'failing' ? health.stopping : undefined;
+}
+
 type Linked = ConsumerInstance & Pick<ReleaseConsumer, 'instances'>;
 
 /** Returns the records of the consumer's registered instances. */
@@ -198,9 +205,10 @@ function failureToStart(machine: StateMachine, { version, row }: Listed, since: 
 }
 
 function failureOf(consumer: ReleaseConsumer, { version: { key }, row, signal }: Listed): Failure | undefined {
-  if (signal !== 'failed' && signal !== 'alreadyFailed') return undefined;
+  if (signal !== 'failed' && signal !== 'alreadyFailed' && signal !== 'failedOrStopping') return undefined;
   const subject = key === instanceKeyOf(consumer) ? '' : `instance ${instancePath(key)}: `;
-  return failing(subject + failureText(row), signal === 'alreadyFailed');
+  const failure = failing(subject + failureText(row), signal === 'alreadyFailed');
+  return signal === 'failedOrStopping' ? { ...failure, stopping: row.createRevision } : failure;
 }
 
 /** Judges a consumer whose watch ended without a graceful close. Returns undefined if there is no break that matters. */

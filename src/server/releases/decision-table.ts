@@ -4,10 +4,13 @@
  */
 import { present } from '../../base/assert.js';
 import { limits } from '../../base/limits.js';
+import type { Shutdown } from './suspects.js';
 
 /** The results of the experiment so far. The suspects are the consumers that got worse. */
 export interface Experiment {
   readonly suspendedMs: number;
+  /** Whether graceful shutdowns explain all suspects. */
+  readonly shutdown: Shutdown;
   /** How often the harm has come back in a retry of this step. It is 0 if the latest harm is new. */
   readonly repeats: number;
   /** `prompt`: right after the delivery or a start. `wide`: later, in several canaries that are a fifth of a service. */
@@ -36,6 +39,18 @@ export const decisionTable: readonly Row[] = [
     condition: 'The suspension began less than 10 s ago, so an outage may not have shown elsewhere yet.',
     verdict: 'wait',
     applies: ({ suspendedMs }) => suspendedMs < attributionMs,
+  },
+  {
+    condition:
+      'Only Eureka instances were harmed, and one reported DOWN less than 40 s ago, as it does when it shuts down.',
+    verdict: 'wait',
+    applies: ({ shutdown }) => shutdown === 'possible',
+  },
+  {
+    condition:
+      'They have all deregistered since, without recovering first. Rows 2 and 3 apply at most five times in a step.',
+    verdict: 'retry',
+    applies: ({ shutdown }) => shutdown === 'complete',
   },
   {
     condition: 'The harm has come back in two retries.',

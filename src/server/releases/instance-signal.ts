@@ -17,11 +17,19 @@ import { readFields, readInstance } from '../registry/stored-instance.js';
  * - `failed`: it failed after the given revision.
  * - `alreadyFailed`: it has been failing since before then.
  * - `unsettled`: it looks failed, as an instance also does while it starts or stops.
+ * - `failedOrStopping`: it has failed, unless it turns out that its shutdown is slow.
  */
-export type InstanceSignal = 'serving' | 'unknown' | 'withdrawn' | 'unsettled' | 'alreadyFailed' | 'failed';
+export type InstanceSignal =
+  | 'serving'
+  | 'unknown'
+  | 'withdrawn'
+  | 'unsettled'
+  | 'alreadyFailed'
+  | 'failed'
+  | 'failedOrStopping';
 
-/** Eureka's clients report DOWN about 3 s before they deregister. */
-const eurekaShutdownMs = 5_000;
+/** An idle Eureka client reports DOWN about 3 s before it deregisters. */
+const quickShutdownMs = 5_000;
 const consulTimeoutMs = 10_000;
 const maxSyncReplicas = 16;
 
@@ -36,9 +44,12 @@ export function signalOf(machine: StateMachine, version: KeyVersion, since: numb
     case 'preserved':
       return instanceAt(machine, version.key, since)?.condition === 'preserved' ? 'alreadyFailed' : 'failed';
     case 'failed': {
-      const mayBeStopping = row.status === 'DOWN' && readFields(version).eureka !== undefined;
       if (isSameFailure(instanceAt(machine, version.key, since), row)) return 'alreadyFailed';
-      if (mayBeStopping && Math.abs(Date.now() - row.statusChangedAtMs) < eurekaShutdownMs) return 'unsettled';
+      if (row.status === 'DOWN' && readFields(version).eureka !== undefined) {
+        const downMs = Math.abs(Date.now() - row.statusChangedAtMs);
+        if (downMs < quickShutdownMs) return 'unsettled';
+        if (downMs < limits.incidents.eurekaShutdownMs) return 'failedOrStopping';
+      }
       return row.status === 'UP' && row.neverPassed && row.createRevision > since ? 'unsettled' : 'failed';
     }
   }

@@ -47,6 +47,8 @@ export interface Investigation {
   /** The services for which the step has been started over, and how often a failure has come back. */
   readonly retried: readonly string[];
   readonly repeats: number;
+  /** How many suspensions were caused by graceful shutdowns. They are not repeats. */
+  readonly shutdowns?: number | undefined;
   /** The step must last this long, so that the failure has the time to come back. */
   readonly leastMs: number;
   /** The services in which a canary's start failed or was cut short. Only another start can repeat that. */
@@ -222,7 +224,8 @@ function whileSuspended(earlier: Investigation | undefined, now: Circumstances):
   const suspension = withExplanations(earlier.suspects, now, earlier.suspension);
   const incident = { ...earlier, suspension };
   const suspectStates = incident.suspects.map((suspect) => stateOf(suspect, now));
-  switch (verdictOf(experimentOf(incident, suspension, suspectStates, now.clock))) {
+  const experiment = experimentOf(incident, suspension, suspectStates, now);
+  switch (verdictOf(experiment)) {
     case 'wait':
       return { incident, finding: findingOf('BAD', '', incident) };
     case 'roll back':
@@ -232,19 +235,20 @@ function whileSuspended(earlier: Investigation | undefined, now: Circumstances):
         action: 'rollback',
       };
     case 'retry':
-      return resumeWhenQuiet(incident, suspension, suspectStates, now);
+      return resumeWhenQuiet(incident, suspension, suspectStates, experiment.shutdown === 'complete', now);
   }
 }
 
 function resumeWhenQuiet(
   incident: Investigation,
-  { rival, others }: Suspension,
+  { rival, others, isRepeat }: Suspension,
   suspectStates: readonly SuspectState[],
+  wasShutdown: boolean,
   now: Circumstances,
 ): Attribution {
   const { suspects } = incident;
   const cause =
-    others ??
+    (wasShutdown ? 'the instances were shutting down' : others) ??
     (rival === undefined ? 'one failure can be a coincidence' : `release ${rival} has reached the same consumers`);
   const unsure = (outlook: string) =>
     findingOf('UNSURE', `${outlook}: the release may not be the cause, as ${cause}; `, incident);
@@ -277,7 +281,9 @@ function resumeWhenQuiet(
     incident.setAside ?? [],
     degraded.map(({ name, service, silence }) => ({ name, service, silence })),
   );
-  const resumed = { ...incident, suspects: [], suspension: undefined, retried, setAside };
+  const { repeats, shutdowns = 0 } = incident;
+  const counts = wasShutdown && { repeats: repeats - Number(isRepeat), shutdowns: shutdowns + 1 };
+  const resumed = { ...incident, ...counts, suspects: [], suspension: undefined, retried, setAside };
   return { incident: resumed, finding: unsure('retrying the step'), action: 'resume' };
 }
 

@@ -7,7 +7,7 @@ import { sumOfCounts } from '../../replica/watch/reports.js';
 import { type Assessment, assess } from './assessment.js';
 import { type Cohort, cohortOf, cohortsOf, needsCanary, thatWorked } from './cohort.js';
 import { mostlyFails, noCalls, normalOf } from './comparison.js';
-import type { ExaminedConsumer } from './consumer-health.js';
+import { type ExaminedConsumer, stoppingOf } from './consumer-health.js';
 import type { ConsumerList } from './consumer-list.js';
 import { type CanaryComparison, degradedCanaries } from './degradations.js';
 import { type Exits, holdsRelease, trackExits } from './exited-canaries.js';
@@ -77,7 +77,9 @@ export async function measure(host: MachineHost, round: Round, last: Memory | un
       isKept && !isNewAttempt
         ? known
         : { ...freshMemory(cohort, known, observations, clock), ...(isKept && evidenceIn(known)) };
+    const restarting = memory.incident?.needsStart.includes(cohort.name) ? restartingCanary(cohort) : undefined;
     const consumers = cohort.consumers.map((each) => {
+      if (each === restarting) return { ...each, health: { kind: 'unknown' } as const };
       const health = healthWithErrors(each, observations.pastOf(each), own.baseline, observations.hasServed(each));
       if (each.has && health.kind === 'running' && cohort.control.length > 0 && setAside.has(each.name))
         return { ...each, health: degradedBefore };
@@ -138,6 +140,12 @@ export async function measure(host: MachineHost, round: Round, last: Memory | un
   );
   const exitedCanaries = trackExits(memory.exitedCanaries ?? [], exited ?? [], cohorts, observations);
   return { services, consumers, values: metrics.values, memory: { ...memory, services: busiest, exitedCanaries } };
+}
+
+/** The release has asked for a canary's restart. A suspension during its shutdown could start it with the stable version. */
+function restartingCanary({ canaries }: Cohort): ExaminedConsumer | undefined {
+  const [first, second] = canaries.filter(stoppingOf);
+  return second || first?.startedMs !== undefined ? undefined : first;
 }
 
 function comparisonOf(

@@ -4,6 +4,7 @@
  */
 import { sumOfCounts } from '../../base/documents/outcomes.js';
 import { isAbove, margins, mostlyServes, type Outcome, staysWorse, strongest, worseningOf } from './comparison.js';
+import { stoppingOf } from './consumer-health.js';
 import type { CanaryComparison, Findings } from './degradations.js';
 import type { Failure } from './failure.js';
 
@@ -46,10 +47,15 @@ export function harmedPeers(
     if (!observations.hasFailedAfter(consumer, deliveredAt - 1)) return [];
     return [{ consumer, why: `${consumer.name}: ${health.why}`, isCertain: true, seenIn: 'peers' }];
   });
-  if (!isFix && isAThird(failed)) return { failures: failed, awaited: '', isWorse };
+  // One instance can be a third, and a deployment would suspend the release for each. A sole peer's failure cannot wait.
+  const isSingle = failed.length === 1 && control.length > 1;
+  const stopping = isSingle ? failed.find(({ consumer }) => stoppingOf(consumer)) : undefined;
+  const hasFailed = !isFix && isAThird(failed);
+  if (hasFailed && !stopping) return { failures: failed, awaited: '', isWorse };
+  const awaited = hasFailed ? `waiting to see whether ${stopping?.consumer.name} is shutting down` : '';
   const found = strongest(outcomes.map((each) => worseningOf(each, series.spans, reference, marginOf(each))));
   const worse = found ? worseIn(found.outcome) : [];
-  if (!found || !isAThird(worse)) return { ...unharmedPeers, isWorse };
+  if (!found || !isAThird(worse)) return { failures: [], awaited, isWorse };
   const { outcome, why, lastedMs, isHarm } = found;
   if (!isHarm || (outcome === 'slowdown' && worse.every((each) => observations.mayBeCold(each))))
     return {

@@ -48,6 +48,7 @@ export async function trendOf(
     counts.shortfall += Number(before === 'serving') - Number(signal === 'serving');
     if (before === 'failed') counts.recovered += Number(signal === 'serving' || !version);
     else if (signal === 'failed' || signal === 'unsettled') counts[signal]++;
+    else if (signal === 'failedOrStopping') counts.unsettled++;
     else if (before === 'serving' && !version) counts.lost += Number(endOf(machine, key, since)?.kind === 'lost');
   });
   const { namespace, service } = serviceNameOf(path);

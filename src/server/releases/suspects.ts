@@ -4,7 +4,7 @@ import type { Canary } from '../../core/model/releases/analysis.js';
 import type { Assessment } from './assessment.js';
 import { isAFifth, thatWorked } from './cohort.js';
 import { isAbove, margins, staysWorse } from './comparison.js';
-import type { ExaminedConsumer } from './consumer-health.js';
+import { type ExaminedConsumer, stoppingOf } from './consumer-health.js';
 import type { Failure } from './failure.js';
 import type { Observations } from './observations.js';
 import { isSilent } from './silence.js';
@@ -20,6 +20,8 @@ export interface Suspect extends Pick<Failure, 'seenIn' | 'outcome' | 'reference
   /** True if it did not work with the stable version either, so that it cannot recover with that. */
   readonly wasBroken: boolean;
   readonly isRetried?: true;
+  /** The result of `stoppingOf` at the failure. */
+  readonly stopping?: number | undefined;
 }
 
 export interface Circumstances {
@@ -72,6 +74,7 @@ export function suspectsOf(
     exposedMs: now.exposedMs(consumer),
     wasBroken: wasBroken || metrics.wasViolated || consumer.wasDown,
     size: size + deadPeers,
+    stopping: stoppingOf(consumer),
   }));
 }
 
@@ -151,6 +154,19 @@ function observedState(
   if (mayStillFail || runningMs < 0) return 'unwell';
   // A peer keeps its version, so its run may have begun before the suspension.
   return Math.min(runningMs, elapsedMs) < quietMs ? 'recovering' : 'recovered';
+}
+
+/** Whether a failure was only the start of a graceful shutdown. That shows when the instance deregisters without recovering. */
+export type Shutdown = 'possible' | 'complete' | 'ruled out';
+
+export function shutdownOf({ name, service, stopping }: Suspect, now: Circumstances): Shutdown {
+  if (stopping === undefined) return 'ruled out';
+  const consumer = serviceOf(service, now)?.cohort.consumers.find((each) => each.name === name);
+  if (consumer?.health.kind === 'failing') return stoppingOf(consumer) ? 'possible' : 'ruled out';
+  const hasRecovered = consumer?.instances.some(
+    ({ createRevision, condition }) => createRevision === stopping && condition !== 'withdrawn',
+  );
+  return hasRecovered ? 'ruled out' : 'complete';
 }
 
 export function isQuiet(

@@ -9,8 +9,10 @@ import {
   hasFailedAtStart,
   hasFailedPromptly,
   isJustStarted,
+  type Shutdown,
   type Suspect,
   type SuspectState,
+  shutdownOf,
 } from './suspects.js';
 
 /** Observations from around the suspension. Leaders of older versions read and write the same fields. */
@@ -29,7 +31,7 @@ export interface Suspension {
   readonly others?: string | undefined;
 }
 
-const { attributionMs, concurrentFailureMs } = limits.incidents;
+const { attributionMs, concurrentFailureMs, maxShutdowns } = limits.incidents;
 
 export function suspensionFor(
   suspects: readonly Suspect[],
@@ -107,18 +109,25 @@ export function experimentOf(
   incident: Investigation,
   suspension: Suspension,
   states: readonly SuspectState[],
-  clock: number,
+  now: Circumstances,
 ): Experiment {
   const { isPrompt, isWide, isAlone, isShared, isRepeat } = suspension;
   const recovery = recoveryOf(incident, states);
   return {
-    suspendedMs: clock - suspension.clock,
+    suspendedMs: now.clock - suspension.clock,
+    shutdown: shutdownOfAll(incident, now),
     repeats: isRepeat ? incident.repeats : 0,
     onset: isPrompt ? 'prompt' : isWide ? 'wide' : 'isolated',
     alternative: alternativeOf(incident, suspension, recovery),
     contrast: isShared ? 'shared' : isAlone ? 'weak' : 'clear',
     recovery,
   };
+}
+
+function shutdownOfAll({ suspects, shutdowns = 0 }: Investigation, now: Circumstances): Shutdown {
+  const each = suspects.map((suspect) => shutdownOf(suspect, now));
+  if (each.includes('ruled out') || shutdowns >= maxShutdowns) return 'ruled out';
+  return each.includes('possible') ? 'possible' : 'complete';
 }
 
 function alternativeOf(

@@ -1,6 +1,7 @@
 /** The values that are released, what happens meanwhile, and the outcome that each must have. */
 import assert from 'node:assert/strict';
 import { setTimeout as pause } from 'node:timers/promises';
+import { limits } from '../../../src/base/limits.js';
 import type { CanaryOptions, Release } from '../../../src/client/index.js';
 import type { Verdict } from '../drill.js';
 import { Fleet, stepMs } from './fleet.js';
@@ -26,8 +27,10 @@ export function conditionsFor({ consumer }: Fleet, event: string): string[] {
 export async function releaseBad(fleet: Fleet, mode: BadValue): Promise<Verdict> {
   fleet.restarts = mode === 'crash-loops';
   const begun = await begin(fleet, mode, { conditions: conditionsFor(fleet, mode) });
+  // The verdict on a Eureka instance that stays DOWN waits until that cannot be a shutdown.
+  const waitMs = mode === 'DOWN' && fleet.consumer.registers === 'eureka' ? limits.incidents.eurekaShutdownMs : 0;
   // The control's release must be promoted, and a step's timer stops whenever a member stalls.
-  const seen = await follow(fleet, begun, fleet.consumer.isControl ? promotionMs : heldMs);
+  const seen = await follow(fleet, begun, fleet.consumer.isControl ? promotionMs : heldMs + waitMs);
   // An overloaded host can stall a member or cause an election. The analysis then doubts the canary's failure, and
   // keeps the release suspended until the canary has recovered and the step can be retried.
   const isDoubted = seen.some(({ judgement }) => judgement?.why.includes('the consumer list may be wrong'));

@@ -29,6 +29,13 @@ const web: Service = {
 };
 const older: Service = { ...web, outcomes: undefined };
 const worker: Service = { ...web, model: 'worker', check: undefined };
+const spring: Service = {
+  ...web,
+  model: 'passive',
+  reportsCounts: false,
+  check: undefined,
+  eureka: { stopMs: 30_000 },
+};
 const plain: Change = {
   name: 'a',
   documents: ['a'],
@@ -95,6 +102,23 @@ const flight = 'drives callers away';
 const longBursts = ordinary(10, { bursts: { forMs: 3_000, everyMs: 300_000 } });
 const shortBursts = ordinary(30, { bursts: { forMs: 1_000, everyMs: 100_000 } });
 const inBursts = harm('fails requests', { bursts: { forMs: 5_000, everyMs: 120_000 } });
+
+/** Good releases, during which a deployment stops Eureka clients that take a while to shut down. */
+const slowShutdowns = [1, 2, 4, 10].flatMap((size) =>
+  [10_000, 35_000].flatMap((stopMs) =>
+    [true, false].map(
+      (keepsNames): Case => [
+        `a deployment ${keepsNames ? 'restarts' : 'replaces'} Eureka clients that stop in ${stopMs / 1_000} s, in a service of ${size}`,
+        promoted(),
+        {
+          services: [{ ...spring, size, keepsNames, eureka: { stopMs } }],
+          steps: [{ count: 1 }, { percent: 50 }].map((each) => ({ ...each, forMs: 120_000 })),
+          noise: [{ kind: 'deployment', service: 'web', atMs: 50_000, forMs: size * 60_000 }],
+        },
+      ],
+    ),
+  ),
+);
 
 /** The requests that chance draws decide these. Each must end as expected on 97% of the seeds, unless it has its own rate. */
 const likelyCases: readonly Case[] = [
@@ -270,6 +294,36 @@ const certainCases: readonly Case[] = [
       changes: [{ ...plain, name: 'b', documents: ['b'], ...harm('fails checks') }],
     },
   ],
+  ...slowShutdowns,
+  [
+    'a Eureka client on the stable version shuts down slowly',
+    promoted(0),
+    { services: [spring], noise: [{ kind: 'deployment', service: 'web', atMs: 0, forMs: 480_000 }] },
+  ],
+  [
+    'a Eureka client is restarted slowly, as the release asks',
+    promoted(2),
+    {
+      services: [{ ...spring, size: 2 }],
+      // This selects the first instance. The other one then stops just after the canary's start, which makes that suspect.
+      versions: 3,
+      steps: [{ count: 1, forMs: 180_000 }],
+      noise: [{ kind: 'deployment', service: 'web', atMs: 50_000, forMs: 180_000 }],
+    },
+  ],
+  ...[2, 4].map(
+    (size): Case => [
+      `the canary makes its Eureka peers report DOWN, in a service of ${size}`,
+      rolledBack(undefined, 'reports DOWN'),
+      { ...harm('fails checks', { victims: 'others' }), services: [{ ...spring, size }] },
+    ],
+  ),
+  ['a Eureka client reports DOWN', rolledBack(1, 'reports DOWN'), { ...harm('fails checks'), services: [spring] }],
+  [
+    'a Eureka client is restarted whenever it reports DOWN',
+    rolledBack(undefined, 'reports DOWN'),
+    { ...harm('fails checks'), services: [{ ...spring, eureka: { stopMs: 20_000, restartsWhenDown: true } }] },
+  ],
   ['a job works', promoted(0, 'job runs succeeded'), { services: [web, cron()] }],
   ['a job never says why it ends', promoted(0, 'without a known cause'), { services: [cron({ cause: 'unknown' })] }],
   ['a job has no stable name', promoted(0, 'set QUORATE_CONSUMER'), { services: [web, cron({ isNamed: false })] }],
@@ -312,10 +366,10 @@ const certainCases: readonly Case[] = [
 function scenarioOf([
   title,
   expected,
-  { services = [web], noise = [], changes = [], upgradeAtMs, ...given },
+  { services = [web], noise = [], changes = [], upgradeAtMs, versions = 1, ...given },
 ]: Case): Stored {
   const first = { ...plain, expected, ...given };
-  return { title, services, changes: [first, ...changes], noise, upgradeAtMs, scrapeMs: 15_000, versions: 1, seed: 1 };
+  return { title, services, changes: [first, ...changes], noise, upgradeAtMs, scrapeMs: 15_000, versions, seed: 1 };
 }
 
 /** Includes the rare scenarios that long runs have found. To add one, give a title to the line that `--seed` prints. */

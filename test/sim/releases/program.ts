@@ -83,6 +83,9 @@ export class Program {
   private lease: string | undefined;
   private failedProbes = 0;
   private health: 'PASSING' | 'FAILING' | undefined;
+  private status: 'UP' | 'DOWN' = 'UP';
+  /** A Eureka client's shutdown in progress. */
+  private stopping: { readonly untilMs: number; readonly downMs: number } | undefined;
   private unreported = noCalls;
   private readonly totals = { requests: 0, errors: 0 };
 
@@ -131,6 +134,7 @@ export class Program {
     if (this.isRunning && this.has('crashes')) this.crash();
     if (this.isRunning && this.service.model === 'worker' && this.has('exits')) this.quit();
     if (this.isRunning) this.serve();
+    if (this.isRunning && this.service.eureka) this.runEurekaClient(this.service.eureka);
     const { check, model, isScraped, recycling } = this.service;
     if (check && this.lease && this.isDue(check.intervalMs)) this.probe(check.fall);
     if (isScraped && this.isDue(this.around.scrapeMs)) this.scrape();
@@ -144,6 +148,24 @@ export class Program {
       this.closeWatch(this.watches[0], orderly);
       this.openWatch();
     }
+  }
+
+  private runEurekaClient({ restartsWhenDown }: NonNullable<Service['eureka']>): void {
+    if (this.stopping) {
+      if (this.nowMs >= this.stopping.untilMs) this.leave(this.stopping.downMs);
+      return;
+    }
+    const isDown = this.has('fails checks');
+    if (isDown) this.show('fails checks');
+    if (isDown && restartsWhenDown) this.stop(this.service.restartMs);
+    else this.reportStatus(isDown ? 'DOWN' : 'UP');
+  }
+
+  private reportStatus(status: 'UP' | 'DOWN'): void {
+    if (status === this.status) return;
+    this.around.log(`${this.id} reports ${status}`);
+    this.status = status;
+    this.register();
   }
 
   /** Loads the versions that the cluster now serves it. */
@@ -177,8 +199,16 @@ export class Program {
     if (this.service.model !== 'passive') this.show('rejects');
   }
 
-  /** Shuts down as the guides say: it drains, deregisters, and reports its exit. */
   stop(downMs = Number.POSITIVE_INFINITY): void {
+    const { eureka } = this.service;
+    if (eureka && this.isRunning) {
+      this.stopping ??= { untilMs: this.nowMs + eureka.stopMs, downMs };
+      this.reportStatus('DOWN');
+    } else this.leave(downMs);
+  }
+
+  /** Shuts down as the guides say: it drains, deregisters, and reports its exit. */
+  private leave(downMs: number): void {
     const { cluster } = this.around;
     this.around.log(`${this.id} stops`);
     if (this.lease) {
@@ -300,6 +330,17 @@ export class Program {
     this.isStillDown = false;
     if (this.consumer.instance === '') return;
     this.lease = `${this.id}-${++this.starts}`;
+    cluster.run(grant(this.lease, 86_400_000));
+    this.status = 'UP';
+    this.register();
+    this.health = undefined;
+    this.failedProbes = 0;
+    if (check) this.probe(check.fall);
+  }
+
+  private register(): void {
+    const { cluster } = this.around;
+    const { check, eureka } = this.service;
     const checks = check ? [{ kind: 'tcp', rise: 1, ...check }] : undefined;
     const json = bytes(
       JSON.stringify({
@@ -310,13 +351,10 @@ export class Program {
         port: 1,
         checks,
         registeredAtMs: String(cluster.wallMs),
+        ...(eureka && { status: this.status, eureka: {} }),
       }),
     );
-    cluster.run(grant(this.lease, 86_400_000));
-    cluster.run({ kind: 'register', ...this.instance, json, lease: leaseId(this.lease), ttlMs: 0 });
-    this.health = undefined;
-    this.failedProbes = 0;
-    if (check) this.probe(check.fall);
+    cluster.run({ kind: 'register', ...this.instance, json, lease: leaseId(this.lease ?? ''), ttlMs: 0 });
   }
 
   private crash(): void {
@@ -348,6 +386,7 @@ export class Program {
 
   private exit(exit: Exit | undefined, downMs: number): void {
     this.isRunning = false;
+    this.stopping = undefined;
     this.startsAtMs = this.nowMs + downMs;
     if (this.service.model !== 'sidecar' || this.isGone)
       for (const watch of [...this.watches]) this.closeWatch(watch, exit);

@@ -36,6 +36,11 @@ export interface Service {
   /** The greatest ratio between two healthy instances, in speed and in traffic. */
   readonly spread?: number;
   readonly workload?: Workload;
+  /**
+   * Set if it registers as Eureka's clients do. It reports DOWN while it is unhealthy, and for `stopMs` before it
+   * deregisters. With `restartsWhenDown`, its supervisor stops it as soon as it is unhealthy.
+   */
+  readonly eureka?: { readonly stopMs: number; readonly restartsWhenDown?: boolean };
   /** Set if it replaces all of its processes at short intervals. */
   readonly recycling?: Routine;
   /** A job without a stable name has another one in each run. A brief one runs between two analysis rounds. */
