@@ -1,9 +1,12 @@
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
 import { expectSoon, ifPrompt, takes, throughout } from '../expectations.js';
 import type { Program } from '../program.js';
 import { firstTried } from '../proxy.js';
 import type { Scenario } from '../scenario.js';
-import type { Stage } from '../stage.js';
+import { type Stage, Unsupported } from '../stage.js';
 
 /** Calls a live and a dead instance until a call fails, and checks that the dead one is ejected. */
 async function eject(s: Stage, dead: { port?: number } = {}): Promise<Program> {
@@ -39,6 +42,25 @@ export const discovery: readonly Scenario[] = [
       assert.ok(Math.abs(length - 25) <= 1, `a quarter of the weight got ${length} of 100 picks`);
       await s.admin.registry.putService(s.namespace, 'db', { routing: { split: [{ version: 'v2', percent: 100 }] } });
       await program.untilPicks(s.db, ['light']);
+    },
+  },
+  {
+    name: 'calls reach an IPv6 address, with or without brackets',
+    covers: [],
+    after: { libraries: '0.7.0' },
+    async run(s) {
+      const server = createServer((_, response) => response.end('reached'));
+      s.defer(() => server.close().closeAllConnections());
+      await once(server.listen(0, '::1'), 'listening').catch(() => {
+        throw new Unsupported('needs an IPv6 loopback address');
+      });
+      const { port } = server.address() as AddressInfo;
+      const program = await s.start();
+      for (const [service, address] of Object.entries({ plain: '::1', bracketed: '[::1]' })) {
+        await s.add('a', { service, address, port });
+        const name = `${s.namespace}/${service}`;
+        assert.equal(await program.run('call', { name, path: '/', timeoutMs: 30_000 }), 'reached');
+      }
     },
   },
   {
