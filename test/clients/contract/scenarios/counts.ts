@@ -32,7 +32,7 @@ const longLivedFor = ({ isHttp2 }: Program) => longLived.filter(([, headers]) =>
 
 let requests = 0;
 
-/** Sends a request, and disconnects this long after its handler has started. */
+/** Sends a request, and disconnects at least this long after its handler has started, and usually 100 ms later. */
 async function abandon(
   program: Program,
   afterMs: number,
@@ -51,6 +51,16 @@ async function abandon(
 /** Durations from 128 to 256 ms give a disconnect threshold of 512 ms, which leaves a busy host room on both sides. */
 async function warmUp(program: Program, ms = 135): Promise<void> {
   for (let n = 0; n < 11; n++) await Promise.all([program.request(`/?ms=${ms}`), program.request(`/?ms=${ms}`)]);
+}
+
+/**
+ * Gives the widest range in which a request is slow but its disconnect is early: from a few milliseconds to the highest
+ * threshold, 900 ms. The threshold follows all 110 responses, but only the last 100 decide what is slow.
+ */
+async function warmUpForSlowDisconnects(program: Program): Promise<void> {
+  const sendTen = (path: string) => Promise.all(Array.from({ length: 10 }, () => program.request(path)));
+  await sendTen('/?ms=260');
+  for (let n = 0; n < 10; n++) await sendTen('/');
 }
 
 /** Returns the outcomes since the last time. `slow` is the number of requests that took over a second. */
@@ -181,12 +191,12 @@ export const counts: readonly Scenario[] = [
     isSlow: true,
     async run(s) {
       const program = await s.serving();
-      await warmUp(program);
+      await warmUpForSlowDisconnects(program);
       const paths = ['/?ms=1500', '/?mode=wait&ms=1500', `/poll?${forever}`, `/?${forever}`];
-      await Promise.all(paths.map((path) => abandon(program, 280, path)));
+      await Promise.all(paths.map((path) => abandon(program, 100, path)));
       // This outlasts the limit.
       await program.request('/poll?ms=5500');
-      await ifPrompt(() => s.expectCounts(24, 1, 'a hung handler'));
+      await ifPrompt(() => s.expectCounts(112, 1, 'a hung handler'));
     },
   },
   {
