@@ -83,6 +83,12 @@ export class MemberProxy {
     [this.fault, this.isAffected] = [() => {}, () => true];
   }
 
+  /** Delays all responses, like a slow member, until the returned function is called. */
+  holdResponses(): () => void {
+    this.link.block('listener');
+    return () => this.link.unblock();
+  }
+
   inject(fault: Fault, isAffected = (_path: string) => true): void {
     [this.fault, this.isAffected] = [fault, isAffected];
     this.link.cut();

@@ -163,7 +163,7 @@ class Channel:
         connection.sendall("\r\n".join([*lines, f"Content-Length: {len(data)}", "", ""]).encode() + data)
         with HTTPResponse(connection, method=method) as response:
             response.begin()
-            self._members.responsive |= {target.url}
+            self._members.note_response(target.url)
             self._members.note_cluster(response.getheader("Quorate-Cluster", ""))
             body = bytearray()
             while chunk := response.read1(1 << 16):

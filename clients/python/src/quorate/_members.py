@@ -49,6 +49,8 @@ class Members:
         self._index = random.randrange(len(self._urls))
         # The addresses of the current endpoint that have not failed yet.
         self._targets: list[Target] = []
+        # The endpoint that `move_to` has left, or None after a later failover.
+        self._bypassed: SplitResult | None = None
         # The endpoints that have responded, and have not timed out since.
         self.responsive: frozenset[SplitResult] = frozenset()
 
@@ -80,11 +82,20 @@ class Members:
             if self._targets[:1] == [failed]:
                 del self._targets[0]
                 if not self._targets:
-                    self._index = (self._index + 1) % len(self._urls)
+                    self._index, self._bypassed = (self._index + 1) % len(self._urls), None
 
     def move_to(self, url: SplitResult) -> None:
         with self._lock:
+            self._bypassed = self._urls[self._index]
             self._index, self._targets = self._urls.index(url), []
+
+    def note_response(self, url: SplitResult) -> None:
+        """Returns to an endpoint that another request has bypassed only because it had not responded yet."""
+        if url not in self.responsive:
+            self.responsive |= {url}
+            if url == self._bypassed:
+                with self._lock:
+                    self._index, self._targets = self._urls.index(url), []
 
     def reread_token(self) -> str:
         """Keeps the current token if the file is unusable, as it may be during a rotation. Returns the problem."""

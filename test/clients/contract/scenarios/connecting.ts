@@ -56,11 +56,18 @@ async function checkFailover(s: Stage, failures: Record<string, (member: MemberP
     }
 }
 
-/** Checks that a member gets no connections, once the failover has had time to end. */
-async function expectNoDials({ connections }: MemberProxy, durationMs: number): Promise<void> {
-  await pause(500);
+/** Checks that a member gets no connections while `during` runs. A timeout at another member would justify one. */
+async function expectNoDials({ connections }: MemberProxy, during: () => Promise<unknown>): Promise<void> {
   const { total } = connections;
-  await ifPrompt(() => throughout(durationMs, () => assert.equal(connections.total, total, 'the client still dials')));
+  await during();
+  await ifPrompt(() => assert.equal(connections.total, total, 'the client still dials'));
+}
+
+const pollsOf = ({ requests }: MemberProxy) => requests.filter(({ path }) => path.endsWith('/poll'));
+
+function untilRenewed({ requests }: MemberProxy): Promise<void> {
+  const isRenewed = () => requests.some(({ path }) => /(renew|KeepAlive)$/.test(path));
+  return expectSoon(() => assert.ok(isRenewed(), 'the lease is not renewed'));
 }
 
 const fromEnvironment = { EXPLICIT_ENDPOINTS: undefined };
@@ -180,23 +187,65 @@ export const connecting: readonly Scenario[] = [
     async run(s) {
       const [first, second] = [s.member, await s.proxy()];
       second.refuse();
-      const program = await s.watching({ via: [first, second], service: s.web });
+      const program = await s.start({ via: [first, second], service: s.web });
+      const deliver = (value: string) => s.put(value).then(() => program.untilValue(s.document, value));
+      await program.run('watch', { name: s.document });
+      await s.untilConfirmed();
+      // A new watch wakes the long poll, so the client's other connection goes to the first member too.
+      await s.admin.config.put(`${s.namespace}/other`, 'one');
+      await program.run('watch', { name: `${s.namespace}/other` });
+      await deliver('two');
+      await s.untilConfirmed();
       await second.recover();
-      // Nothing changes, so the second member has no reason to end a long poll before the next renewal.
+
+      // Until the second member has responded, any request may retry the first. So renewals start only after that.
       first.hangUp();
       await expectSoon(() => assert.ok(second.requests.length > 0, 'the client has not failed over'));
-      await expectNoDials(first, 4_000);
+      await deliver('three');
+      // Without a change, a long poll would delay that response for longer than a renewal can wait.
+      for (const { body } of pollsOf(second).slice(0, 1))
+        assert.equal(JSON.parse(body).waitMs, 0, 'the poll that fails over is held');
+      await expectNoDials(first, () => Promise.all([program.run('register'), untilRenewed(second), pause(4_000)]));
 
       const dials = first.connections.total;
       second.hangUp();
       await expectSoon(() => assert.ok(first.connections.total > dials, 'the first member was not tried again'));
       first.requests.length = 0;
       await first.recover();
-      await s.put('two');
-      await takes(0, 3_000, () => program.untilValue(s.document, 'two'));
-      const isRenewed = () => first.requests.some(({ path }) => /(renew|KeepAlive)$/.test(path));
-      await expectSoon(() => assert.ok(isRenewed(), 'the lease is not renewed'));
-      await expectNoDials(second, 1_500);
+      await s.put('four');
+      await takes(0, 3_000, () => program.untilValue(s.document, 'four'));
+      await untilRenewed(first);
+      // A renewal that was failing over can take one poll along. This value comes after that poll.
+      await deliver('five');
+      await expectNoDials(second, () => pause(1_500));
+    },
+  },
+  {
+    name: "a request's retry of a failed member does not take the poll back there",
+    covers: ['does not dial the member that it left'],
+    after: { libraries: '0.7.0' },
+    except: ['Uses gRPC'],
+    async run(s) {
+      const [first, second] = [s.member, await s.proxy()];
+      second.refuse();
+      const program = await s.start({ via: [first, second], service: s.web });
+      await program.run('watch', { name: s.document });
+      await s.untilConfirmed();
+      await second.recover();
+      const release = second.holdResponses();
+      const failedOver = once(second.events, 'request');
+      first.inject(unavailable);
+      await failedOver;
+
+      // The second member has not responded yet, so the registration tries the first, which now never responds.
+      first.freeze();
+      first.requests.length = 0;
+      const retried = once(first.events, 'request');
+      void program.run('register').catch(() => {});
+      await retried;
+      release();
+      await expectSoon(() => assert.ok(pollsOf(second).length > 1, 'the second member has no further poll'));
+      await ifPrompt(() => assert.equal(pollsOf(first).length, 0, 'the poll has returned to the failed member'));
     },
   },
   {

@@ -115,7 +115,7 @@ final class Channel {
       String failure = "";
       try {
         var response = exchange(target, request, end, timeoutMs);
-        members.responsive.add(target.uri());
+        members.noteResponse(target.uri());
         if (CLUSTER.matcher(response.cluster()).matches()) {
           members.cluster = response.cluster();
         }

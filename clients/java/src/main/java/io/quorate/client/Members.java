@@ -52,6 +52,8 @@ final class Members {
   /** The addresses of the current endpoint that have not failed yet. */
   private final Deque<Target> targets = new ArrayDeque<>();
   private int index;
+  /** The endpoint that {@link #moveTo} has left, or null after a later failover. */
+  private volatile URI bypassed;
   private final TlsFiles tlsFiles;
   private final SSLSocketFactory tls;
   volatile String token;
@@ -107,15 +109,30 @@ final class Members {
   synchronized void skip(Target failed) {
     if (failed.equals(targets.peekFirst())) {
       targets.removeFirst();
-      index = targets.isEmpty() ? (index + 1) % endpoints.size() : index;
+      if (targets.isEmpty()) {
+        index = (index + 1) % endpoints.size();
+        bypassed = null;
+      }
     }
   }
 
   /** Makes an endpoint the current one, and returns its first address. */
   synchronized Target moveTo(URI endpoint) {
+    bypassed = endpoints.get(index);
     index = endpoints.indexOf(endpoint);
     targets.clear();
     return current();
+  }
+
+  /** Returns to an endpoint that another request has bypassed only because it had not responded yet. */
+  void noteResponse(URI endpoint) {
+    // Most responses avoid the lock, which a DNS lookup can hold for long.
+    if (responsive.add(endpoint) && endpoint.equals(bypassed)) {
+      synchronized (this) {
+        index = endpoints.indexOf(endpoint);
+        targets.clear();
+      }
+    }
   }
 
   /** Returns the factory for a new connection. */
