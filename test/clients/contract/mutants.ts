@@ -17,7 +17,8 @@ interface Mutant {
   /** A part of the name of the scenario that must fail. */
   readonly scenario: string;
   readonly failure: RegExp;
-  readonly edits: Readonly<Record<LibraryName, readonly [file: string, from: string, to: string]>>;
+  /** Leaves out the libraries that skip the scenario. */
+  readonly edits: Readonly<Partial<Record<LibraryName, readonly [file: string, from: string, to: string]>>>;
 }
 
 const roots: Readonly<Record<LibraryName, string>> = {
@@ -68,6 +69,33 @@ const mutants: readonly Mutant[] = [
       Java: ['ServedRequests.java', 'kube-probe', 'other'],
     },
   },
+  {
+    scenario: 'leaves a failed member alone',
+    failure: /the client still dials/,
+    edits: {
+      TypeScript: [
+        'connection/redialer.ts',
+        '() => this.replace()',
+        '() => (this.replace(), this.current.getChannel().getConnectivityState(true))',
+      ],
+      Python: ['_channel.py', 'attempts = Round(', 'self._members.move_to(self._members._urls[0]); attempts = Round('],
+      Go: ['transport.go', 'failed, retryUntil := ', 'if via == t.control { first = 0 }; failed, retryUntil := '],
+      Java: [
+        'Channel.java',
+        'return send(request, end, new',
+        'members.skip(members.current()); return send(request, end, new',
+      ],
+    },
+  },
+  {
+    scenario: 'hung only if its handler never ends',
+    failure: /a hung handler: 114 calls and 3 errors/,
+    edits: {
+      TypeScript: ['config/short-timeouts.ts', ' && this.score >= timeoutScore', ''],
+      Python: ['_short_timeouts.py', ' and self._score >= TIMEOUT_SCORE', ''],
+      Go: ['short_timeouts.go', 't.score >= timeoutScore', 'true'],
+    },
+  },
 ];
 
 const copy = temporaryDirectory();
@@ -75,8 +103,10 @@ const runner = new Runner({ sources: sourcesIn(copy), attempts: 1 });
 try {
   for (const name of ['src', 'clients']) cpSync(packageFile(name), path.join(copy, name), { recursive: true });
   const expected = mutants.flatMap(({ scenario, failure, edits }) =>
-    libraryNames.map((library) => {
-      const [name, from, to] = edits[library];
+    libraryNames.flatMap((library) => {
+      const edit = edits[library];
+      if (!edit) return [];
+      const [name, from, to] = edit;
       const file = path.join(copy, roots[library], name);
       const source = readFileSync(file, 'utf8');
       if (!source.includes(from)) throw new Error(`${name} no longer contains "${from}"; update the mutant`);
