@@ -24,8 +24,9 @@ it('mutants and planted bugs use only names that exist', async () => {
     'mutants.json',
     JSON.stringify({ extends: './tsconfig.json', compilerOptions: { incremental: false }, include: [], files }),
   );
-  const compiler = ['node_modules/typescript/bin/tsc', '--pretty', 'false', '-p', `${copy.directory}/mutants.json`];
-  const { output } = await runTool(process.execPath, compiler);
+  // Each further checker would resolve the same imports again.
+  const compiler = ['node_modules/typescript/bin/tsc', '--pretty', 'false', '--checkers', '1'];
+  const { output } = await runTool(process.execPath, [...compiler, '-p', `${copy.directory}/mutants.json`]);
   expect(output.split('\n').filter((line) => unknownName.test(line))).toEqual([
     expect.stringContaining('src/control.ts'),
   ]);
