@@ -22,10 +22,12 @@ const literal = '[\'"`][A-Za-z0-9_./-]+[\'"`]';
 
 const isWithin = (file: string, place: string) => file === place || file.startsWith(`${place}/`);
 const isPage = (file: string) => file.endsWith('.md');
+const isTestCode = (file: string) => /\.(ts|mjs)$/.test(file) && testCode.some((area) => isWithin(file, area));
 const isVitestFile = (file: string) => file.endsWith('.test.ts');
 
 export class Inputs {
-  private readonly treeOf = memoized((commit: string) => new Tree(this.repository, commit));
+  private readonly literals = new Map<string, string[]>();
+  private readonly treeOf = memoized((commit: string) => new Tree(this.repository, commit, this.literals));
   /** Many tasks read the same pages. */
   private readonly examplesInBlob = memoized((hash: string) => examplesOf(this.repository.git('show', hash)));
   private readonly changedIn = memoized(({ from, to }: Range) => {
@@ -68,20 +70,29 @@ class Tree {
   readonly versions = new Map<string, string>();
   /** Maps each directory to all files below it, and each file to itself. */
   private readonly contents = new Map<string, string[]>();
-  private readonly literals = new Map<string, string[]>();
   readonly filesReadBy = memoized((task: Reader): ReadonlySet<string> => this.follow(task));
   private readonly filesNamedIn = memoized((file: string) =>
-    [...new Set(this.literals.get(file))].flatMap((text) => this.filesNamedBy(text, file)),
+    [...new Set(this.literals.get(this.keyOf(file)))].flatMap((text) => this.filesNamedBy(text, file)),
   );
 
-  constructor(repository: Repository, commit: string) {
+  /** @param literals the string literals of each version of a file. Trees share them, because few files differ. */
+  constructor(
+    repository: Repository,
+    commit: string,
+    private readonly literals: Map<string, string[]>,
+  ) {
     for (const [, version = '', file = ''] of repository.git('ls-tree', '-rz', commit).matchAll(/(.+?)\t([^\0]+)\0/g)) {
       this.versions.set(file, version);
       for (let place = file; place !== '.'; place = path.posix.dirname(place)) append(this.contents, place, file);
     }
-    const sources = testCode.flatMap((directory) => [`${directory}/*.ts`, `${directory}/*.mjs`]);
-    const found = repository.grep(literal, commit, sources);
-    for (const { file, match } of found) append(this.literals, file, match.slice(1, -1));
+    const unread = [...this.versions.keys()].filter((file) => isTestCode(file) && !literals.has(this.keyOf(file)));
+    for (const file of unread) literals.set(this.keyOf(file), []);
+    for (const { file, match } of repository.grep(literal, commit, unread))
+      append(literals, this.keyOf(file), match.slice(1, -1));
+  }
+
+  private keyOf(file: string): string {
+    return `${this.versions.get(file)} ${file}`;
   }
 
   private follow({ commands, reads = [] }: Reader): Set<string> {

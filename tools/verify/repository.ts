@@ -33,11 +33,13 @@ export class Repository {
     return { from: this.git('merge-base', this.resolve(first), to).trim(), to };
   }
 
-  /** Returns every match of an extended regular expression in a commit's files. */
-  grep(pattern: string, commit: string, globs: readonly string[]): { file: string; match: string }[] {
+  /** Returns every match of an extended regular expression in these files of a commit. */
+  grep(pattern: string, commit: string, files: readonly string[]): { file: string; match: string }[] {
+    // Git would search all files.
+    if (files.length === 0) return [];
     const options = ['--only-matching', '--null', '--no-line-number', '--no-column', '--no-color', '--extended-regexp'];
     try {
-      const lines = this.git('grep', ...options, pattern, commit, '--', ...globs).matchAll(/^\w+:(.+)\0(.+)$/gm);
+      const lines = this.git('grep', ...options, pattern, commit, '--', ...files).matchAll(/^\w+:(.+)\0(.+)$/gm);
       return [...lines].map(([, file = '', match = '']) => ({ file, match }));
     } catch (error) {
       // Exit code 1 means that nothing matched.
