@@ -1,4 +1,5 @@
 /** Checks that the state machine's memory estimate is never below its actual V8 heap usage. */
+import { setImmediate } from 'node:timers/promises';
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { expect, test } from 'vitest';
@@ -93,12 +94,12 @@ const workloads: Record<string, (i: number) => readonly Command[]> = {
   'versions of documents': (i) => [publish([document(`prod/apps/${spread(i % (count / 20))}`, 'v')])],
 };
 
-/**
- * Keeps every measured state machine alive. V8 might otherwise free one during the next test and skew its measurement.
- */
-const measured: StateMachine[] = [];
+/** The references are weak, because every collection would otherwise mark all earlier state machines. */
+const measured: WeakRef<StateMachine>[] = [];
 
-test.each(Object.entries(workloads))('the memory estimate covers the heap usage of %s', (_name, commandsOf) => {
+test.each(Object.entries(workloads))('the memory estimate covers the heap usage of %s', async (_name, commandsOf) => {
+  // A weak reference keeps its target until the event loop turns.
+  await setImmediate();
   const reader = {
     read(): never {
       throw new Error('nothing is read');
@@ -108,8 +109,10 @@ test.each(Object.entries(workloads))('the memory estimate covers the heap usage 
   const bounds = { ...boundsAt(KNOWN_LEVEL), changeLogEntries: 100, usablePoints: 100 };
   const machine = new StateMachine({ reader, cacheBytes: 0, boundsAt: () => bounds });
   machine.finishLoad(undefined);
-  measured.push(machine);
+  measured.push(new WeakRef(machine));
   const before = heapBytes();
+  // Freeing an earlier one from here on would skew the measurement. deref() keeps any survivor until this test returns.
+  for (const each of measured) each.deref();
   let sequence = 1;
   for (let i = 0; i < count; ) {
     const requests = [];
