@@ -1,6 +1,7 @@
 import path from 'node:path';
 import { configDefaults, defineConfig, type TestUserConfig } from 'vitest/config';
 import { compiledModules } from './test/support/compiled-modules.js';
+import { SimulationsFirst } from './test/support/sequencer.js';
 import { setAsideExtraCertificates } from './tools/extra-certificates.mjs';
 
 setAsideExtraCertificates();
@@ -47,6 +48,7 @@ export default defineConfig({
     },
     // Tuned for two cores: tests spend half of their time waiting.
     maxWorkers: 4,
+    sequence: { sequencer: SimulationsFirst },
     // The timeouts only catch hangs. They are generous because a busy host is many times slower.
     testTimeout: 120_000,
     hookTimeout: 120_000,
