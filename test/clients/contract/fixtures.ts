@@ -90,7 +90,14 @@ export class Fixtures {
       }
       await registry.deregister({ ...instance, id }, { timeoutMs });
       await expectSoon(async () => assert.equal((await member.cluster.status()).leaderName, ''));
-      return cluster.member(name).client;
+      // It forgets its leader up to an election timeout before it serves stale lists. Until then, it holds a poll for
+      // longer than a library waits.
+      const { client } = cluster.member(name);
+      await expectSoon(async () => {
+        const response = await fetch(`http://${client}/api/v1/services/partitioned/db?stale=fallback`);
+        assert.equal(response.status, 200, await response.text());
+      });
+      return client;
     };
     const [oldest, old] = [await cutOff(first, 'oldest'), await cutOff(second, 'old')];
     await registry.grant({ ...instance, id: 'current' }, { ...longLease, timeoutMs });
