@@ -265,6 +265,12 @@ export const since = {
   lapsedApprovals: 22,
   /** A removed namespace is compacted before its name can have a new owner, and its services start without a past. */
   namespaceHandover: 22,
+  /** Every member names its history in the peer handshake, so a peer that cannot is rejected. */
+  oneHistory: 23,
+  /** Releases and proposals in memory are derived from their stored bytes, so a restart does not change later writes. */
+  derivedFromStored: 23,
+  /** An instance whose IPv6 address is in brackets has a znode. */
+  bracketedAddresses: 23,
 } as const;
 
 /** The highest feature level that this version supports. */
