@@ -15,7 +15,9 @@ export { QuorateClient };
  * QUORATE_ENDPOINTS or else the local cluster, and QUORATE_CACERT enables TLS.
  * @throws QuorateError INVALID_FIELD if an endpoint is not host:port or the credentials are unusable
  */
-export function connect(options: Partial<ConnectOptions> = {}): QuorateClient {
+export function connect(
+  options: Omit<ConnectOptions, 'endpoints'> & { readonly endpoints?: ConnectOptions['endpoints'] | undefined } = {},
+): QuorateClient {
   // An address in place of the options must not lead to the default cluster.
   if (typeof options !== 'object' || options === null || Array.isArray(options))
     throw invalidArgument('options', 'an object, such as { endpoints }', options);

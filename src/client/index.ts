@@ -1,5 +1,6 @@
 /** The Quorate client for TypeScript and JavaScript. This is the entry point of `import … from 'quorate'`. */
 import './bundler-support.js';
+import '../base/disposable.js';
 
 export type { ChangeKind } from '../base/change-kinds.js';
 export type { ClusterCondition, Severity } from '../base/conditions/condition.js';
@@ -155,7 +156,7 @@ export type { SearchOptions } from './config/search.js';
 export type { MasterKeyStatus, SecretsClient, SecretsStatus } from './config/secrets.js';
 export type { UndoChangeOptions, Undone, UndoOptions, UndoSelection } from './config/undo.js';
 export type { TlsOptions } from './connection/tls.js';
-export type { CallOptions, ConnectOptions, ConsumerOptions, ReadOptions } from './options.js';
+export type { CallOptions, ConnectOptions, ConsumerOptions, Input, ReadOptions } from './options.js';
 export { QuorateClient } from './quorate-client.js';
 export type { Drained, DrainOptions } from './registry/drain.js';
 export type {

@@ -5,6 +5,18 @@ import type { Random } from '../base/random.js';
 import type { Credentials } from './auth/credentials.js';
 import type { TlsOptions } from './connection/tls.js';
 
+/**
+ * Data as an argument: its optional properties also accept `undefined`, at any depth. This differs from `Data` only under
+ * `exactOptionalPropertyTypes`.
+ */
+export type Input<Data> = Data extends readonly (infer Item)[]
+  ? readonly Input<Item>[]
+  : Data extends object
+    ? string extends keyof Data
+      ? Data
+      : { [Key in keyof Data]: Input<Data[Key]> | (undefined extends Data[Key] ? undefined : never) }
+    : Data;
+
 /** Identifies an application that reads documents, so that canary releases can select it. */
 export interface ConsumerOptions {
   /** A name that should be stable across restarts. Required unless `instance` is set. */
@@ -27,7 +39,7 @@ export interface ConnectOptions extends Credentials {
    * Sends no credentials. Otherwise, missing credentials are read from QUORATE_USER, QUORATE_PASSWORD,
    * QUORATE_PASSWORD_FILE, QUORATE_TOKEN and QUORATE_TOKEN_FILE.
    */
-  readonly anonymous?: boolean;
+  readonly anonymous?: boolean | undefined;
   /**
    * The members' client addresses, as an array or a comma-separated string. Use `host:port`, or `https://host:port` for
    * TLS. Listing all members is best, but the client can discover the others from one. `connect` defaults to
@@ -52,24 +64,24 @@ export interface ConnectOptions extends Credentials {
    */
   readonly cacheDir?: string | undefined;
   /** The timeout of each request, including retries, in milliseconds. Default: 10,000. */
-  readonly timeoutMs?: number;
+  readonly timeoutMs?: number | undefined;
   /** With `false`, the client changes members only when one fails, and never to even out their load. Default: true. */
-  readonly rebalance?: boolean;
+  readonly rebalance?: boolean | undefined;
   /**
    * A logger for events such as failovers and lost registrations. By default, nothing is logged, and a lost registration
    * or a start from a cache causes a process warning.
    */
-  readonly log?: Log;
+  readonly log?: Log | undefined;
   /** The random source for choosing the first endpoint and for retry jitter. Default: `Math.random`. */
-  readonly random?: Random;
+  readonly random?: Random | undefined;
 }
 
 /** Options that every request accepts. */
 export interface CallOptions {
   /** Cancels the request with CANCELLED when aborted. A write that was already sent may still be applied. */
-  readonly signal?: AbortSignal;
+  readonly signal?: AbortSignal | undefined;
   /** The timeout of this request, including retries, in milliseconds. Defaults to the client's `timeoutMs`. */
-  readonly timeoutMs?: number;
+  readonly timeoutMs?: number | undefined;
 }
 
 /** Options that every read accepts. */
@@ -78,9 +90,9 @@ export interface ReadOptions extends CallOptions {
    * With `linearizable` (the default), the response reflects every previously acknowledged write. With `serializable`,
    * a member responds from its local state, which needs no quorum but may be stale.
    */
-  readonly consistency?: 'linearizable' | 'serializable';
+  readonly consistency?: 'linearizable' | 'serializable' | undefined;
   /** With `serializable`, waits until the member has applied this revision. */
-  readonly minRevision?: number;
+  readonly minRevision?: number | undefined;
 }
 
 /** The client's internal timeouts and intervals, in milliseconds. Tests shorten them. */

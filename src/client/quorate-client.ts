@@ -68,6 +68,11 @@ export class QuorateClient {
     return this.closing;
   }
 
+  /** Calls `close()` at the end of an `await using` block. */
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+
   private async shutDown(): Promise<void> {
     // Await only if necessary, so that close() completes synchronously when there are no registrations or views.
     const registrations = this.registry.closeRegistrations(this.connection.ring.tuning.closeMs);

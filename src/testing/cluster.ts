@@ -20,11 +20,11 @@ const maxMembers = 7;
 
 export interface ClusterOptions {
   /** The number of members, from 1 to 7. Defaults to 1. A failover needs at least 3. */
-  readonly members?: number;
+  readonly members?: number | undefined;
   /** Opens these additional ports on every member. */
-  readonly listeners?: readonly Listener[];
+  readonly listeners?: readonly Listener[] | undefined;
   /** Any settings of cluster.yml except `members` and `data`, such as `{ quota: '64MiB' }`. */
-  readonly settings?: Readonly<Record<string, unknown>>;
+  readonly settings?: Readonly<Record<string, unknown>> | undefined;
 }
 
 /**

@@ -14,7 +14,8 @@ const packages = ['@grpc/grpc-js', '@types/node', 'zod'];
 export class UserProject {
   private constructor(readonly directory: string) {}
 
-  static async make(): Promise<UserProject> {
+  /** @param overrides compiler options */
+  static async make(overrides: object = {}): Promise<UserProject> {
     const directory = await mkdtemp(path.join(tmpdir(), 'quorate-user-'));
     const modules = path.join(directory, 'node_modules');
     for (const scope of ['@grpc', '@types']) await mkdir(path.join(modules, scope), { recursive: true });
@@ -28,6 +29,7 @@ export class UserProject {
       strict: true,
       skipLibCheck: true,
       rootDir: '.',
+      ...overrides,
     };
     await writeFile(path.join(directory, 'tsconfig.json'), JSON.stringify({ compilerOptions, include: ['*.ts'] }));
     return new UserProject(directory);

@@ -11,23 +11,23 @@ import type { ReadOptions } from '../options.js';
 
 /** Filters for `changes.list`. */
 export interface ChangeQuery extends ReadOptions {
-  readonly since?: Date;
-  readonly until?: Date;
-  readonly namespace?: string;
+  readonly since?: Date | undefined;
+  readonly until?: Date | undefined;
+  readonly namespace?: string | undefined;
   /** Only this service and the documents that it reads. Requires `namespace`. */
-  readonly service?: string;
+  readonly service?: string | undefined;
   /** Only this document. Requires `namespace`. */
-  readonly key?: string;
-  readonly kinds?: readonly ChangeKind[];
+  readonly key?: string | undefined;
+  readonly kinds?: readonly ChangeKind[] | undefined;
   /** Only the entries with this `author` or `user`. */
-  readonly author?: string;
+  readonly author?: string | undefined;
   /** Only the entries with this `group`. */
-  readonly group?: string;
+  readonly group?: string | undefined;
   /** Only the entries with a higher ID. Pass the newest ID that you have seen to poll for new entries. */
-  readonly afterId?: number;
+  readonly afterId?: number | undefined;
   /** The page size, up to 1,000. Default: 100. */
-  readonly limit?: number;
-  readonly pageToken?: string;
+  readonly limit?: number | undefined;
+  readonly pageToken?: string | undefined;
 }
 
 /** One page of the timeline. */

@@ -25,9 +25,9 @@ export interface StatusOptions extends CallOptions {
    * Queries only this endpoint, without retries. It must be one of the client's endpoints. By default, any member
    * responds.
    */
-  readonly endpoint?: string;
+  readonly endpoint?: string | undefined;
   /** Also computes the state hash, which reads all of the data. */
-  readonly withStateHash?: boolean;
+  readonly withStateHash?: boolean | undefined;
 }
 
 /** The status of one member. */
@@ -132,7 +132,10 @@ export class ClusterClient {
    * same member again succeeds.
    * @throws QuorateError MEMBER_EXISTS, TOO_MANY_MEMBERS
    */
-  addMember(member: NewMember, options?: CallOptions & { readonly stayLearner?: boolean }): Promise<ClusterMember> {
+  addMember(
+    member: NewMember,
+    options?: CallOptions & { readonly stayLearner?: boolean | undefined },
+  ): Promise<ClusterMember> {
     const request = { ...member, stayLearner: options?.stayLearner ?? false };
     return this.connection.unary(procedures.add, request, options);
   }
@@ -222,7 +225,9 @@ export class ClusterClient {
    * @throws QuorateError UNREACHABLE if the member fails midway. A backup cannot be resumed on another member.
    * @throws QuorateError BACKUP_CANCELED if the caller stops reading for a minute, or the member's disk fills up
    */
-  async *snapshot(options?: { readonly signal?: AbortSignal }): AsyncGenerator<Uint8Array, string, undefined> {
+  async *snapshot(options?: {
+    readonly signal?: AbortSignal | undefined;
+  }): AsyncGenerator<Uint8Array, string, undefined> {
     if (this.connection.closed) throw cancelled('the client is closed');
     // The stream is not retried, so first make a cheap request that logs in or renews the session.
     const { identity } = this.connection;

@@ -102,7 +102,10 @@ export class WebhooksClient {
   }
 
   /** Drops the oldest undelivered event, or with `all` the whole backlog. */
-  async skip(name: string, { all, ...options }: CallOptions & { readonly all?: boolean } = {}): Promise<Webhook> {
+  async skip(
+    name: string,
+    { all, ...options }: CallOptions & { readonly all?: boolean | undefined } = {},
+  ): Promise<Webhook> {
     return this.connection.unary(procedures.skip, { name, all, requestId: this.connection.nextRequestId() }, options);
   }
 

@@ -332,7 +332,7 @@ export class AuthClient {
   }
 
   /** Lists all users, or only the user with the given `name`. */
-  users(options?: CallOptions & { readonly name?: string }): Promise<UserInfo[]> {
+  users(options?: CallOptions & { readonly name?: string | undefined }): Promise<UserInfo[]> {
     return this.all('users', options?.name, options, ({ users }) =>
       users.map(({ name, roles, hasPassword, hasSaslPassword, person, issuer, sub, groups }) => ({
         name,
@@ -346,7 +346,7 @@ export class AuthClient {
   }
 
   /** Lists all roles, or only the role with the given `name`. */
-  roles(options?: CallOptions & { readonly name?: string }): Promise<RoleInfo[]> {
+  roles(options?: CallOptions & { readonly name?: string | undefined }): Promise<RoleInfo[]> {
     return this.all('roles', options?.name, options, ({ roles }) => roles.map(roleOf));
   }
 

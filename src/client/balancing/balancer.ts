@@ -32,25 +32,25 @@ export interface Backend<T> {
 /** Options for client-side load balancing. */
 export interface BalancerOptions {
   /** The load balancing policy. Default: weighted_round_robin. */
-  readonly policy?: PolicyName;
+  readonly policy?: PolicyName | undefined;
   /**
    * The caller's zone. Instances in this zone are preferred while they have enough capacity. By default, zones are
    * ignored.
    */
-  readonly zone?: string;
+  readonly zone?: string | undefined;
   /**
    * How long a new instance takes to ramp up to its full weight, in milliseconds. 0 disables slow start. Default:
    * 10,000.
    */
-  readonly slowStartMs?: number;
+  readonly slowStartMs?: number | undefined;
   /**
    * For consistent_hash, the factor by which an instance's in-flight requests may exceed its fair share. Default: 1.25.
    */
-  readonly loadFactor?: number;
+  readonly loadFactor?: number | undefined;
   /** The random source. Default: `Math.random`. */
-  readonly random?: Random;
+  readonly random?: Random | undefined;
   /** A monotonic clock in milliseconds. Default: `performance.now()`. */
-  readonly now?: () => number;
+  readonly now?: (() => number) | undefined;
 }
 
 export const defaultSlowStartMs = 10_000;

@@ -7,13 +7,13 @@ import type { Picked, ServicePicker } from './service-picker.js';
 /** Options for `ServicePicker.fetch`, in addition to those of fetch(). */
 export interface FetchOptions extends RequestInit {
   /** The hash key for consistent_hash, such as a user ID. Defaults to the value of the service's hash header. */
-  readonly key?: string;
+  readonly key?: string | undefined;
   /** The maximum number of attempts. Defaults to the service's retry policy, or else to 3. */
-  readonly attempts?: number;
+  readonly attempts?: number | undefined;
   /** How long each attempt waits for the response headers, in milliseconds. Default: 10,000. */
-  readonly attemptMs?: number;
+  readonly attemptMs?: number | undefined;
   /** The URL scheme. Default: `http`. */
-  readonly scheme?: 'http' | 'https';
+  readonly scheme?: 'http' | 'https' | undefined;
 }
 
 /** Methods that are safe to repeat (RFC 9110, 9.2.2). */

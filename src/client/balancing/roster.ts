@@ -29,9 +29,9 @@ export interface RosterOptions {
   /**
    * The named port to use, from the instance's `ports`. Instances without it are skipped. Defaults to the main port.
    */
-  readonly port?: string;
+  readonly port?: string | undefined;
   /** A monotonic clock in milliseconds. */
-  readonly now?: () => number;
+  readonly now?: (() => number) | undefined;
 }
 
 /** Tracks the usable addresses of one service. */

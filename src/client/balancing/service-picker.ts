@@ -20,19 +20,19 @@ export interface ServicePickerOptions extends Omit<BalancerOptions, 'policy'> {
   /** The namespace of the services. */
   readonly namespace: string;
   /** The load balancing policy. Defaults to the policy in the service's settings. */
-  readonly policy?: PolicyName;
+  readonly policy?: PolicyName | undefined;
   /** The named port to use, from the instance's `ports`. Defaults to the main port. */
-  readonly port?: string;
+  readonly port?: string | undefined;
 }
 
 /** Options for `ServicePicker.pick`. */
 export interface PickOptions {
   /** Earlier picks for this request. A different instance is returned if one is available. */
-  readonly tried?: readonly Picked[];
+  readonly tried?: readonly Picked[] | undefined;
   /** The request's headers. If `key` is omitted, consistent_hash hashes the one that the service's settings name. */
-  readonly headers?: RequestHeaders;
+  readonly headers?: RequestHeaders | undefined;
   /** How long the first pick of a service waits for its instance list, in milliseconds. Default: 10,000. */
-  readonly timeoutMs?: number;
+  readonly timeoutMs?: number | undefined;
 }
 
 /** A fetch() `Headers` object, or headers by name as in `node:http`. */
@@ -117,6 +117,11 @@ export class ServicePicker {
     for (const targets of this.services.values()) targets.close();
     this.services.clear();
     this.cancelSweep?.();
+  }
+
+  /** Calls `close()` at the end of a `using` or `await using` block. */
+  [Symbol.dispose](): void {
+    this.close();
   }
 
   private get idleMs(): number {

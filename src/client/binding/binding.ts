@@ -48,23 +48,23 @@ export interface BindOptions {
    * unreachable. It holds a canary version only once that is promoted. Do not share the file between processes.
    * The file of another cluster is ignored.
    */
-  readonly file?: string;
+  readonly file?: string | undefined;
   /**
    * How long to wait for the cluster before using the cache file, in milliseconds. By default, a client waits 3 s for
    * all of its files together, and not at all once every member has refused the connection or has no quorum.
    */
-  readonly fileAfterMs?: number;
+  readonly fileAfterMs?: number | undefined;
   /**
    * Parses each document. By default, documents with a JSON content type are parsed as JSON and all others are text.
    */
-  readonly parse?: ParseDocument;
+  readonly parse?: ParseDocument | undefined;
   /**
    * The secrets that references such as `{"$secret": "prod/db/password"}` may resolve to: document names, or prefixes
    * followed by `*`. Without this option, references are left as they are. Cannot be combined with `file`.
    */
-  readonly secrets?: readonly string[];
+  readonly secrets?: readonly string[] | undefined;
   /** Closes the binding when aborted. */
-  readonly signal?: AbortSignal;
+  readonly signal?: AbortSignal | undefined;
 }
 
 /** Describes a change of a binding's value. */
@@ -197,7 +197,7 @@ export class ConfigBinding<Value> {
    * @throws QuorateError CONFIG_INVALID if the initial configuration is invalid and there is no usable cache file,
    * DEADLINE_EXCEEDED on timeout, CANCELLED if the binding is closed first, or the error that ended the binding
    */
-  ready(options?: { readonly timeoutMs?: number }): Promise<Value> {
+  ready(options?: { readonly timeoutMs?: number | undefined }): Promise<Value> {
     if (this.applied) return Promise.resolve(this.applied.value);
     if (this.closed) return Promise.reject(this.failure ?? cancelled('the binding is closed'));
     if (this.currentProblem) return Promise.reject(this.currentProblem.error);
@@ -245,7 +245,7 @@ export class ConfigBinding<Value> {
    * compare canaries with other consumers. This is cheap enough to call for every request; the totals are sent every 10
    * s.
    */
-  count(served: { readonly calls: number; readonly errors?: number }): void {
+  count(served: { readonly calls: number; readonly errors?: number | undefined }): void {
     const calls = integer(served.calls, 'calls');
     const errors = integer(served.errors ?? 0, 'errors');
     if (calls < 0) throw invalidArgument('calls', 'at least 0', calls);
@@ -258,6 +258,11 @@ export class ConfigBinding<Value> {
   /** Stops watching. `current` keeps its last value. */
   close(): void {
     this.end(undefined);
+  }
+
+  /** Calls `close()` at the end of a `using` or `await using` block. */
+  [Symbol.dispose](): void {
+    this.close();
   }
 
   private readonly onAbort = (): void => this.close();

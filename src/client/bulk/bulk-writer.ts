@@ -50,6 +50,8 @@ export class BulkWriter implements Closable {
   /** The first rejection since the last flush. Recorded only if there is no `onRefused` callback. */
   private unreportedRejection: QuorateError | undefined;
   private broken: QuorateError | undefined;
+  /** True once the caller has closed the writer, or has been given its failure. */
+  private isEndKnown = false;
   private room: Promise<void> | undefined;
   private roomWaiter: Waiter | undefined;
   private readonly flushing: Waiter[] = [];
@@ -121,7 +123,7 @@ export class BulkWriter implements Closable {
         this.flushing.push({ upTo: this.last, resolve, reject });
         this.send(true);
       });
-    if (this.broken !== undefined) throw this.broken;
+    if (this.broken !== undefined) throw this.takeFailure();
     const { unreportedRejection } = this;
     this.unreportedRejection = undefined;
     if (unreportedRejection !== undefined) throw unreportedRejection;
@@ -139,7 +141,13 @@ export class BulkWriter implements Closable {
 
   /** Closes the writer immediately. Unacknowledged operations may or may not be applied. */
   close(): void {
+    this.isEndKnown = true;
     this.fail(cancelled('the bulk writer was closed'));
+  }
+
+  /** Calls `end()` at the end of an `await using` block, so that no write is lost unnoticed. */
+  async [Symbol.asyncDispose](): Promise<void> {
+    if (!this.isEndKnown) await this.end();
   }
 
   private change(
@@ -158,7 +166,7 @@ export class BulkWriter implements Closable {
   }
 
   private write(key: Bytes, value: Bytes, labels: OperationLabels): Promise<void> {
-    if (this.broken !== undefined) return Promise.reject(this.broken);
+    if (this.broken !== undefined) return Promise.reject(this.takeFailure());
     try {
       checkStrings(labels);
       return this.add(textOrBytes(key, 'key'), textOrBytes(value, 'value'), labels);
@@ -238,9 +246,15 @@ export class BulkWriter implements Closable {
     onRefused({ number, ...this.call.nameOf(number), error });
   }
 
+  private takeFailure(): QuorateError | undefined {
+    this.isEndKnown = true;
+    return this.broken;
+  }
+
   private fail(error: QuorateError): void {
     if (this.broken !== undefined) return;
     this.broken = error;
+    this.isEndKnown ||= this.flushing.length > 0 || this.roomWaiter !== undefined;
     clearImmediate(this.sendingSoon);
     this.call.close();
     this.connection.release(this);

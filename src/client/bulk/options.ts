@@ -5,19 +5,19 @@ import type { Bytes } from './packet-writer.js';
 /** Options for `quorate.bulk`. */
 export interface BulkOptions {
   /** The maximum number of unacknowledged operations. Further writes wait. Default: 16,384. */
-  readonly window?: number;
+  readonly window?: number | undefined;
   /** How long to wait without any response before failing, in milliseconds. Defaults to the client's `timeoutMs`. */
-  readonly timeoutMs?: number;
+  readonly timeoutMs?: number | undefined;
   /** The author to record in the history of published documents. */
-  readonly author?: string;
+  readonly author?: string | undefined;
   /** The comment to record in the history of published documents. */
-  readonly comment?: string;
+  readonly comment?: string | undefined;
   /** The Git commit to record in the history of published documents. */
-  readonly commit?: string;
+  readonly commit?: string | undefined;
   /** Called for each rejected operation, in order. Without it, `flush()` throws the first rejection. */
-  readonly onRefused?: (refusal: BulkRefusal) => void;
+  readonly onRefused?: ((refusal: BulkRefusal) => void) | undefined;
   /** Called when all operations up to a sequence number have been committed or rejected. */
-  readonly onAcknowledged?: (acknowledged: BulkAcknowledged) => void;
+  readonly onAcknowledged?: ((acknowledged: BulkAcknowledged) => void) | undefined;
 }
 
 /** How far a bulk writer's operations have been acknowledged. */
@@ -49,19 +49,19 @@ export interface BulkFlushed extends BulkAcknowledged {
 /** Options for `BulkWriter.put`. */
 export interface BulkPutOptions {
   /** The ID of a lease, in hex, to attach the key to. The key is deleted when the lease ends. */
-  readonly lease?: string;
+  readonly lease?: string | undefined;
 }
 
 /** Options for a conditional document write in a bulk stream. */
 export interface BulkConditionOptions {
   /** The version that the document must have. 0 means that it must not exist. */
-  readonly ifVersion?: number;
+  readonly ifVersion?: number | undefined;
 }
 
 /** Options for `BulkWriter.publish`. */
 export interface BulkPublishOptions extends BulkConditionOptions {
   /** The document's content type. Objects default to application/json. */
-  readonly contentType?: string;
+  readonly contentType?: string | undefined;
 }
 
 export type { Bytes };

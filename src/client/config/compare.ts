@@ -17,20 +17,20 @@ import { scanning } from './search.js';
 /** Options for `config.compare`. */
 export interface CompareOptions extends ReadOptions {
   /** Compares only these documents: keys, or prefixes followed by `*`. */
-  readonly patterns?: readonly string[];
+  readonly patterns?: readonly string[] | undefined;
   /** The layer mode of the intended copy. It affects only `upToDate` and `obstacle`. */
-  readonly layers?: LayerMode;
+  readonly layers?: LayerMode | undefined;
 }
 
 /** A document for `config.copy`. */
 export interface CopiedDocument {
   readonly key: string;
   /** Fails with VERSION_MISMATCH unless the source document has this version. */
-  readonly sourceVersion?: number;
+  readonly sourceVersion?: number | undefined;
   /** Fails with VERSION_MISMATCH unless the target document has this version. 0 means that it must not exist. */
-  readonly targetVersion?: number;
+  readonly targetVersion?: number | undefined;
   /** Deletes the target document. The source document must not exist. */
-  readonly delete?: boolean;
+  readonly delete?: boolean | undefined;
 }
 
 /** Options for `config.copy`. */
@@ -39,13 +39,13 @@ export interface CopyOptions extends MutationOptions, InsistOptions, WaitOptions
    * How layered documents are copied. With `keep`, the default, an existing document keeps its layers. With `copy`, it
    * gets those of the source. With `flatten`, it gets the merged value and no layers.
    */
-  readonly layers?: LayerMode;
+  readonly layers?: LayerMode | undefined;
   /** Starts a canary release instead of publishing to all consumers at once. */
-  readonly rollout?: CanaryOptions;
+  readonly rollout?: CanaryOptions | undefined;
   /** Submits the copy as a proposal. `{}` asks for the approvals that the target requires, and for at least one. */
-  readonly proposal?: Pick<ProposeOptions, 'at' | 'until' | 'approvals' | 'override'>;
+  readonly proposal?: Pick<ProposeOptions, 'at' | 'until' | 'approvals' | 'override'> | undefined;
   /** Throws the error that the copy would cause now, without writing anything. */
-  readonly dryRun?: boolean;
+  readonly dryRun?: boolean | undefined;
 }
 
 /** The result of `config.copy`. */

@@ -12,25 +12,25 @@ import { type LayerOptions, layeringMessage } from './layers.js';
 /** Options that every document write accepts. */
 export interface MutationOptions extends CallOptions {
   /** The author to record in the history. Defaults to the authenticated user, who is always recorded too. */
-  readonly author?: string;
+  readonly author?: string | undefined;
   /** A description of the change to record in the history. */
-  readonly comment?: string;
+  readonly comment?: string | undefined;
   /** The Git commit to record in the history: its hash, followed by `-dirty` if the content has uncommitted changes. */
-  readonly commit?: string;
+  readonly commit?: string | undefined;
 }
 
 /** Options that force a write that a canary release would otherwise block. */
 export interface InsistOptions {
   /** Aborts the document's open release instead of failing with RELEASE_RUNNING. */
-  readonly replace?: boolean;
+  readonly replace?: boolean | undefined;
   /** Allows content that canary analysis has rolled back instead of failing with TAKEN_BACK. */
-  readonly again?: boolean;
+  readonly again?: boolean | undefined;
 }
 
 /** Options for a write to one document, with an optional version check (compare-and-swap). */
 export interface ConditionalOptions extends MutationOptions, InsistOptions, WaitOptions {
   /** Fails with VERSION_MISMATCH unless this is the current version. 0 means that the document must not exist. */
-  readonly ifVersion?: number;
+  readonly ifVersion?: number | undefined;
 }
 
 /** Options that set a document's content type. */
@@ -39,15 +39,15 @@ export interface ContentTypeOptions {
    * The content type. If omitted, strings and bytes keep the existing document's type. An empty string removes the
    * type.
    */
-  readonly contentType?: string;
+  readonly contentType?: string | undefined;
   /** The type for a document that does not exist yet, if `contentType` is omitted. Default: by its extension. */
-  readonly defaultContentType?: string;
+  readonly defaultContentType?: string | undefined;
 }
 
 /** Options for `config.put` and `config.putJson`. */
 export interface PutOptions extends ConditionalOptions, LayerOptions, ContentTypeOptions {
   /** Stores the value encrypted (see docs/guides/secrets.md). A secret stays a secret until it is deleted. */
-  readonly secret?: boolean;
+  readonly secret?: boolean | undefined;
 }
 
 /**
@@ -59,9 +59,9 @@ export type DocumentValue = string | Uint8Array | object;
 /** One change in an atomic publish: either new content (`put`) or `delete: true`. */
 export type PublishChange = {
   readonly name: DocumentName;
-  readonly ifVersion?: number;
+  readonly ifVersion?: number | undefined;
 } & (
-  | ({ readonly put: DocumentValue; readonly secret?: boolean } & ContentTypeOptions & LayerOptions)
+  | ({ readonly put: DocumentValue; readonly secret?: boolean | undefined } & ContentTypeOptions & LayerOptions)
   | { readonly delete: true }
 );
 
@@ -70,7 +70,7 @@ export interface PublishOptions extends MutationOptions, InsistOptions, WaitOpti
   /**
    * Version checks on documents that this publish does not change. Version 0 means that the document must not exist.
    */
-  readonly preconditions?: readonly { readonly name: DocumentName; readonly version: number }[];
+  readonly preconditions?: readonly { readonly name: DocumentName; readonly version: number }[] | undefined;
 }
 
 export function publishRequest(connection: Connection, changes: readonly PublishChange[], options?: PublishOptions) {

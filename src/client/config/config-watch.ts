@@ -26,11 +26,11 @@ import { Reporter } from './reporter.js';
 export interface ConfigSelection extends ForAllOption {
   readonly namespace: string;
   /** Selects one document. */
-  readonly key?: string;
+  readonly key?: string | undefined;
   /** Selects up to 128 documents. */
-  readonly keys?: readonly string[];
+  readonly keys?: readonly string[] | undefined;
   /** Selects the documents whose keys start with this prefix. */
-  readonly prefix?: string;
+  readonly prefix?: string | undefined;
 }
 
 /** Watches documents for a consumer, and reports its identity, its releases and the revision that it has applied. */

@@ -26,7 +26,7 @@ import type { SchemaOutput, StandardSchema } from '../binding/standard-schema.js
 import { type Content, content, invalidArgument, jsonContent, list, text } from '../checks.js';
 import type { Connection } from '../connection/connection.js';
 import { readMessage } from '../connection/read.js';
-import type { CallOptions, ReadOptions } from '../options.js';
+import type { CallOptions, Input, ReadOptions } from '../options.js';
 import type { ConfigChangesEvent, ConfigEvent, WatchOptions } from '../watch/events.js';
 import { LiveView, type ViewOptions } from '../watch/view.js';
 import { Watch } from '../watch/watch.js';
@@ -74,7 +74,7 @@ import { type Undone, type UndoOptions, type UndoSelection, undoDocuments } from
 /** Options for `config.get`. */
 export interface GetOptions extends ReadOptions, ForAllOption {
   /** Reads this version from the history instead of the latest version. */
-  readonly version?: number;
+  readonly version?: number | undefined;
 }
 
 /** Options for `config.release`. */
@@ -109,24 +109,24 @@ export interface Published {
 /** Options for `config.list`. */
 export interface ListOptions extends ReadOptions, ForAllOption {
   /** Returns only keys that start with this prefix. */
-  readonly prefix?: string;
+  readonly prefix?: string | undefined;
   /** Omits the values. */
-  readonly keysOnly?: boolean;
+  readonly keysOnly?: boolean | undefined;
   /** Omits the documents that the caller may not read, instead of failing with PERMISSION_DENIED. */
-  readonly readableOnly?: boolean;
+  readonly readableOnly?: boolean | undefined;
   /** The number of documents per page, at most 1,000. Default: 100. */
-  readonly pageSize?: number;
+  readonly pageSize?: number | undefined;
 }
 
 /** Options for `config.listPage`. */
 export interface ListPageOptions extends ListOptions {
   /** The `nextPageToken` of the previous page. */
-  readonly pageToken?: string;
+  readonly pageToken?: string | undefined;
   /**
    * Lists the documents as they were at this revision, unless it has been compacted. An older member may ignore
    * it, so compare the page's `revision`.
    */
-  readonly revision?: number;
+  readonly revision?: number | undefined;
 }
 
 /** One page of documents. */
@@ -148,11 +148,11 @@ export interface NamespaceSummary {
 /** Options for `config.history`. */
 export interface HistoryOptions extends ReadOptions {
   /** The maximum number of versions to return, at most 100. By default, all retained versions are returned. */
-  readonly limit?: number;
+  readonly limit?: number | undefined;
   /** Returns only versions below this one. */
-  readonly beforeVersion?: number;
+  readonly beforeVersion?: number | undefined;
   /** Omits the values. */
-  readonly withoutValues?: boolean;
+  readonly withoutValues?: boolean | undefined;
 }
 
 /** A live map of documents by key. */
@@ -319,7 +319,7 @@ export class ConfigClient {
   /** Updates a namespace's settings. Omitted settings are unchanged. Requires the `admin` permission. */
   async putNamespace(
     namespace: string,
-    settings: Partial<NamespaceSettings>,
+    settings: Input<Partial<NamespaceSettings>>,
     options?: CallOptions,
   ): Promise<NamespaceSettings> {
     const request = { namespace, settings, requestId: this.connection.nextRequestId() };

@@ -7,10 +7,11 @@ export interface CloseOptions {
    * is `crash` after an uncaught exception or with a failing `process.exitCode`. Otherwise it is `unknown`, which canary
    * analysis takes neither as a failure nor as evidence of health.
    */
-  readonly cause?: 'orderly' | 'crash' | 'unknown';
+  readonly cause?: 'orderly' | 'crash' | 'unknown' | undefined;
 }
 
-export interface ProcessExit extends Required<CloseOptions> {
+export interface ProcessExit {
+  readonly cause: NonNullable<CloseOptions['cause']>;
   readonly reason?: string;
 }
 

@@ -16,17 +16,17 @@ import type { DocumentName, Layer } from './document.js';
 /** Options for writing a layered document. */
 export interface LayerOptions {
   /** Sets the document's layers, lowest precedence first. The value then holds the own values. */
-  readonly layers?: readonly DocumentName[];
+  readonly layers?: readonly DocumentName[] | undefined;
   /**
    * Required when writing a document that has layers. With `own`, the value holds the own values. With `whole`, it is
    * the complete document and the layers are removed.
    */
-  readonly part?: 'own' | 'whole';
+  readonly part?: 'own' | 'whole' | undefined;
   /**
    * Sets the merge rules. The value then holds the own values. By default, a layered document keeps its rules and any
    * other document uses the namespace's rules.
    */
-  readonly merge?: MergeRules;
+  readonly merge?: MergeRules | undefined;
 }
 
 /** A layered document that was merged during a publish. */
@@ -46,9 +46,9 @@ export interface Merged {
 /** Options for `config.source`. */
 export interface SourceOptions extends ReadOptions {
   /** Reads this version from the history instead of the stable version. */
-  readonly version?: number;
+  readonly version?: number | undefined;
   /** Also reports which document set each value. */
-  readonly origins?: boolean;
+  readonly origins?: boolean | undefined;
 }
 
 /** The document that set one value of a layered document. */

@@ -23,28 +23,28 @@ export interface ProposeOptions extends MutationOptions, Pick<PublishOptions, 'a
   /**
    * The earliest time to publish. A string can be RFC 3339 with an offset, `2027-03-01 09:00 Europe/Paris` or `+90m`.
    */
-  readonly at?: Date | string;
+  readonly at?: Date | string | undefined;
   /** Makes the change temporary: the previous values are restored at this time. */
-  readonly until?: Date | string;
+  readonly until?: Date | string | undefined;
   /** The number of required approvals. Defaults to the namespace's setting, and to at least 1 if no time is given. */
-  readonly approvals?: number;
+  readonly approvals?: number | undefined;
   /** A reason for bypassing approval. Requires the `config override` permission. */
-  readonly override?: string;
+  readonly override?: string | undefined;
   /** Starts a canary release instead of publishing to all consumers at once. */
-  readonly rollout?: CanaryOptions;
+  readonly rollout?: CanaryOptions | undefined;
   /**
    * The ID of a proposal to withdraw and replace. Its authors and any options not set here carry over; its approvals do
    * not.
    */
-  readonly replaces?: number;
+  readonly replaces?: number | undefined;
 }
 
 /** Options for `proposals.list`. */
 export interface ListProposalsOptions extends ReadOptions {
   /** Returns only proposals in this namespace. */
-  readonly namespace?: string;
+  readonly namespace?: string | undefined;
   /** Includes proposals that have ended. */
-  readonly all?: boolean;
+  readonly all?: boolean | undefined;
 }
 
 /** Manages proposals for reviewed and scheduled changes. Available as `quorate.config.proposals`. */
@@ -109,7 +109,7 @@ export class ProposalClient {
    * Returns a proposal, including the proposed content. The values of secrets are included only with `reveal`.
    * @throws QuorateError PROPOSAL_NOT_FOUND
    */
-  async get(id: number, options?: ReadOptions & { readonly reveal?: boolean }): Promise<Proposal> {
+  async get(id: number, options?: ReadOptions & { readonly reveal?: boolean | undefined }): Promise<Proposal> {
     return this.connection.unary(procedures.get, { id, reveal: options?.reveal, read: readMessage(options) }, options);
   }
 

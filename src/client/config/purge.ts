@@ -6,13 +6,13 @@ import type { CallOptions } from '../options.js';
 /** Options for `config.purge`. */
 export interface PurgeOptions extends CallOptions {
   /** Purges only this document. */
-  readonly key?: string;
+  readonly key?: string | undefined;
   /** Purges only documents whose keys start with this prefix. */
-  readonly prefix?: string;
+  readonly prefix?: string | undefined;
   /** Purges only documents that were deleted at least this many milliseconds ago. */
-  readonly olderThanMs?: number;
+  readonly olderThanMs?: number | undefined;
   /** Returns the counts without removing anything. */
-  readonly dryRun?: boolean;
+  readonly dryRun?: boolean | undefined;
 }
 
 /** The number of documents and versions that a purge removed, or would remove in a dry run. */

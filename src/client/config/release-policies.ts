@@ -11,7 +11,7 @@ import { invalidArgument } from '../checks.js';
 import type { Connection } from '../connection/connection.js';
 import { readMessage } from '../connection/read.js';
 import { reasonOf } from '../errors.js';
-import type { CallOptions, ReadOptions } from '../options.js';
+import type { CallOptions, Input, ReadOptions } from '../options.js';
 import { parseDocumentName } from './document.js';
 import { checkedRollout } from './releases.js';
 
@@ -38,7 +38,7 @@ export class PolicyClient {
   /** Creates or replaces a policy. Omitted rules are off. Requires the `admin` permission. */
   async put(
     name: string,
-    rules: Partial<Omit<ReleasePolicy, 'pattern'>>,
+    rules: Input<Partial<Omit<ReleasePolicy, 'pattern'>>>,
     options?: CallOptions,
   ): Promise<ReleasePolicy[]> {
     // A misspelled rule would silently protect nothing.

@@ -21,7 +21,7 @@ import {
 import { invalidArgument, list } from '../checks.js';
 import type { Connection } from '../connection/connection.js';
 import { readMessage } from '../connection/read.js';
-import type { CallOptions, ReadOptions } from '../options.js';
+import type { CallOptions, Input, ReadOptions } from '../options.js';
 import { type MutationOptions, type PublishChange, type PublishOptions, publishRequest } from './config-changes.js';
 
 /** Identifies a release. Any `Release` can be passed as one. */
@@ -30,15 +30,15 @@ export type ReleaseRef = Pick<Release, 'namespace' | 'id'>;
 export type ReleaseMove = (typeof releaseMoves)[number];
 
 /** The steps of a canary release and the rules for moving through them. */
-export interface CanaryOptions extends RolloutOptions {
+export interface CanaryOptions extends Input<RolloutOptions> {
   /** Disables canary analysis, so that the release moves only when you advance, promote or abort it. */
-  readonly manual?: boolean;
+  readonly manual?: boolean | undefined;
   /** How many consumers may reject the new version before the release is rolled back. */
-  readonly acceptRejections?: number;
+  readonly acceptRejections?: number | undefined;
   /** @deprecated Use `manual`. */
-  readonly byHand?: boolean;
+  readonly byHand?: boolean | undefined;
   /** @deprecated Use `acceptRejections`. */
-  readonly acceptRefusals?: number;
+  readonly acceptRefusals?: number | undefined;
 }
 
 /** Options for `releases.begin` and `releases.preview`. */
@@ -59,17 +59,17 @@ export interface BegunRelease extends Release {
 /** Options for advancing, promoting, aborting or pausing a release. */
 export interface MoveReleaseOptions extends MutationOptions {
   /** Fails with RELEASE_MOVED unless the release is at this step. */
-  readonly ifStep?: number;
+  readonly ifStep?: number | undefined;
   /** The reason for bypassing a release policy that requires a health signal. Needs `config override`. */
-  readonly override?: string;
+  readonly override?: string | undefined;
 }
 
 /** Options for `releases.list`. */
 export interface ListReleasesOptions extends ReadOptions {
   /** Returns only releases of this document. */
-  readonly key?: string;
+  readonly key?: string | undefined;
   /** Returns only releases that have not ended. */
-  readonly open?: boolean;
+  readonly open?: boolean | undefined;
 }
 
 const pollMs = 500;
@@ -187,7 +187,7 @@ export class ReleaseClient {
    */
   async ended(
     release: ReleaseRef,
-    options?: Pick<CallOptions, 'signal'> & { onPoll?(release: Release): void },
+    options?: Pick<CallOptions, 'signal'> & { readonly onPoll?: ((release: Release) => void) | undefined },
   ): Promise<Release> {
     for (;;) {
       const found = await this.get(release, { signal: options?.signal }).catch(ignoreTransient);

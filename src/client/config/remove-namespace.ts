@@ -9,7 +9,7 @@ import type { CallOptions } from '../options.js';
 /** Options for `config.removeNamespace`. */
 export interface RemoveNamespaceOptions extends CallOptions {
   /** Runs the checks and returns the contents, without removing anything. */
-  readonly dryRun?: boolean;
+  readonly dryRun?: boolean | undefined;
 }
 
 /** The contents of a namespace before its removal. */

@@ -28,9 +28,9 @@ export interface ConfigSchema extends SchemaSummary {
 /** Options for `schemas.put`. */
 export interface PutSchemaOptions extends CallOptions {
   /** Skips validating existing documents. */
-  readonly fromNowOn?: boolean;
+  readonly fromNowOn?: boolean | undefined;
   /** Validates without storing the schema. */
-  readonly dryRun?: boolean;
+  readonly dryRun?: boolean | undefined;
 }
 
 /**
@@ -75,7 +75,10 @@ export class SchemaClient {
   }
 
   /** Lists the schemas in a namespace. With `key`, lists only those that apply to that document. */
-  async list(namespace: string, options?: ReadOptions & { readonly key?: string }): Promise<readonly SchemaSummary[]> {
+  async list(
+    namespace: string,
+    options?: ReadOptions & { readonly key?: string | undefined },
+  ): Promise<readonly SchemaSummary[]> {
     return this.connection.unary(
       procedures.list,
       { namespace, key: options?.key, read: readMessage(options) },

@@ -9,14 +9,14 @@ import type { ReadOptions } from '../options.js';
 /** Options for `config.search`. */
 export interface SearchOptions extends ReadOptions {
   /** Searches only this namespace. */
-  readonly namespace?: string;
+  readonly namespace?: string | undefined;
   /** Searches only keys that start with this prefix. Requires `namespace`. */
-  readonly prefix?: string;
-  readonly caseSensitive?: boolean;
+  readonly prefix?: string | undefined;
+  readonly caseSensitive?: boolean | undefined;
   /** The maximum number of documents to return, at most 1,000. Default: 100. */
-  readonly pageSize?: number;
+  readonly pageSize?: number | undefined;
   /** The `nextPageToken` of the previous page. */
-  readonly pageToken?: string;
+  readonly pageToken?: string | undefined;
 }
 
 export async function search(connection: Connection, text: string, options: SearchOptions = {}): Promise<SearchPage> {

@@ -12,18 +12,18 @@ export interface DrainOptions extends CallOptions {
    * The longest wait, in milliseconds, up to 600,000. By default, subscribers get 30,000, and the drain then lasts for as
    * long as the service's minimum drain time and its consumers' caches require, unless `timeoutMs` is set.
    */
-  readonly waitMs?: number;
+  readonly waitMs?: number | undefined;
   /** The reason for the drain, at most 256 characters. */
-  readonly reason?: string;
+  readonly reason?: string | undefined;
   /**
    * The operator's name. If set, the drain is a status override: the instance stays DRAINING until an operator sets it
    * UP.
    */
-  readonly operator?: string;
+  readonly operator?: string | undefined;
   /** The owner's lease. Fails with LEASE_MISMATCH unless the instance is still attached to it. */
-  readonly lease?: string;
+  readonly lease?: string | undefined;
   /** Makes the change even if fewer usable instances than the service's `minUsable` remain. */
-  readonly force?: boolean;
+  readonly force?: boolean | undefined;
 }
 
 /** The result of a drain. */

@@ -152,20 +152,20 @@ export interface Instance
 /** Filters instances. All given conditions must match, and an empty selector matches every instance. */
 export interface InstanceSelector {
   /** Matches instances with any of these statuses. */
-  readonly statuses?: readonly InstanceStatus[];
+  readonly statuses?: readonly InstanceStatus[] | undefined;
   /** Matches instances in any of these zones. */
-  readonly zones?: readonly string[];
+  readonly zones?: readonly string[] | undefined;
   /** Matches instances with any of these versions. */
-  readonly versions?: readonly string[];
+  readonly versions?: readonly string[] | undefined;
   /** Matches instances with any of these health states. */
-  readonly healths?: readonly Health[];
+  readonly healths?: readonly Health[] | undefined;
   /** The instance's metadata must contain all of these entries. */
-  readonly metadata?: Readonly<Record<string, string>>;
+  readonly metadata?: Readonly<Record<string, string>> | undefined;
   /**
    * Up to 32 metadata expressions: "key=value", "key!=value" (also matches if the key is absent), "key in (a, b)", "key
    * notin (a, b)", "key" or "!key".
    */
-  readonly expressions?: readonly string[];
+  readonly expressions?: readonly string[] | undefined;
 }
 
 /** A service with its instance counts. */

@@ -10,7 +10,7 @@ import { Backoff } from '../connection/backoff.js';
 import type { Connection } from '../connection/connection.js';
 import type { Cancellable } from '../connection/transport.js';
 import { cancelled, isUnavailable, reasonOf } from '../errors.js';
-import type { CallOptions } from '../options.js';
+import type { CallOptions, Input } from '../options.js';
 import type { Drained, DrainOptions } from './drain.js';
 import type { InstanceData, InstanceRef, InstanceStatus } from './instance.js';
 import type { Ended, KeepAlives } from './keep-alive.js';
@@ -28,36 +28,36 @@ export interface RegistrationOptions extends CallOptions {
    * The lease's time to live, from 1,000 to 86,400,000 ms. The instance is removed this long after its last keep-alive.
    * Default: 10,000.
    */
-  readonly ttlMs?: number;
+  readonly ttlMs?: number | undefined;
   /** Whether `close()` deregisters the instance. If false, it stays until its lease expires. Default: true. */
-  readonly deregisterOnClose?: boolean;
+  readonly deregisterOnClose?: boolean | undefined;
   /**
    * Called on every state change. `lost` means that the lease expired, and `reregistered` that the instance has a valid
    * lease again. Without this listener or the client's `log`, a lost registration causes a process warning.
    */
-  readonly onStateChange?: (state: RegistrationState) => void;
+  readonly onStateChange?: ((state: RegistrationState) => void) | undefined;
   /**
    * Called with each new reason why the instance cannot be registered, or has not been renewed within its TTL. The client
    * keeps retrying.
    */
-  readonly onError?: (error: Error) => void;
+  readonly onError?: ((error: Error) => void) | undefined;
   /**
    * Called when a newer registration replaces this one, for example in a rolling restart. This registration is then
    * `closed`, and its methods fail with LEASE_MISMATCH.
    */
-  readonly onReplaced?: () => void;
+  readonly onReplaced?: (() => void) | undefined;
   /**
    * Whether processes that register the same ID, address and port, such as the workers of one server, share the instance
    * instead of replacing each other. It then stays in service while one of them does. Default: true, unless
    * `onReplaced` is set.
    */
-  readonly shared?: boolean;
+  readonly shared?: boolean | undefined;
   /**
    * If the cluster is unavailable, `register` resolves after `timeoutMs` (by default 3 s) instead of rejecting, and the
    * instance is registered as soon as possible. It still rejects if the cluster rejects the instance within that time.
    * Default: false.
    */
-  readonly retryInBackground?: boolean;
+  readonly retryInBackground?: boolean | undefined;
 }
 
 /** @internal A program with `onReplaced` may rely on that call to hand its port over to a successor. */
@@ -185,7 +185,10 @@ export class Registration {
   }
 
   /** Changes the instance's status. Later re-registrations keep the new status. */
-  async setStatus(status: InstanceStatus, options?: CallOptions & { readonly reason?: string }): Promise<void> {
+  async setStatus(
+    status: InstanceStatus,
+    options?: CallOptions & { readonly reason?: string | undefined },
+  ): Promise<void> {
     await this.change({ status }, 'INSTANCE_NOT_FOUND', options, (data) =>
       this.calls.setStatus(data, status, { ...options, lease: this.leaseId }),
     );
@@ -208,7 +211,7 @@ export class Registration {
   }
 
   /** Updates any of the instance's data except its namespace, service and ID. */
-  async update(changes: Partial<Omit<InstanceData, keyof InstanceRef>>, options?: CallOptions): Promise<void> {
+  async update(changes: Partial<Input<Omit<InstanceData, keyof InstanceRef>>>, options?: CallOptions): Promise<void> {
     await this.change(changes, 'LEASE_NOT_FOUND', options, (data) =>
       this.calls.grant(data, { ...options, lease: this.leaseId, shared: isShared(this.options) }),
     );
@@ -265,6 +268,11 @@ export class Registration {
   close(options?: CallOptions): Promise<void> {
     this.closing ??= this.shutDown(options?.timeoutMs ?? this.connection.timeoutMs, options?.signal);
     return this.closing;
+  }
+
+  /** Calls `close()` at the end of an `await using` block. */
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
   }
 
   private async shutDown(timeoutMs: number, signal: AbortSignal | undefined): Promise<void> {

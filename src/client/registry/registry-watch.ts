@@ -22,9 +22,9 @@ import { type BalancingSettings, balancingSettingsOf, type ServiceInfo, selfPres
 export interface RegistrySelection {
   readonly namespace: string;
   /** Up to 128 services. By default, all services in the namespace are watched. */
-  readonly services?: readonly string[];
+  readonly services?: readonly string[] | undefined;
   /** Filters the instances. */
-  readonly selector?: InstanceSelector;
+  readonly selector?: InstanceSelector | undefined;
   /**
    * Without a quorum, starts from one member's local state instead of waiting. Events then have `staleMs`. Default:
    * false.
@@ -43,16 +43,16 @@ export interface FollowerOptions {
   /** Asks for the settings of the services, except for those in `skip`. */
   readonly settings?:
     | {
-        readonly skip?: string[];
+        readonly skip?: string[] | undefined;
         onSettings(settings: BalancingSettings, service: string): void;
         /** Called before `onSettings`. */
         onGuard?(guard: ServiceInfo['guard']): void;
       }
     | undefined;
   /** The checksum of the instances that the consumer already has. */
-  readonly sum?: InstanceChecksum;
+  readonly sum?: InstanceChecksum | undefined;
   /** See WatchProtocol. */
-  readonly isContinued?: boolean;
+  readonly isContinued?: boolean | undefined;
 }
 
 /** @param subscriber The name under which the watch acknowledges changes. If undefined, drains do not wait for it. */

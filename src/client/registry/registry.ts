@@ -13,7 +13,7 @@ import { flag, oneOf } from '../checks.js';
 import type { CountedRequest } from '../config/request-tally.js';
 import type { Connection } from '../connection/connection.js';
 import { readMessage } from '../connection/read.js';
-import type { CallOptions, ReadOptions } from '../options.js';
+import type { CallOptions, Input, ReadOptions } from '../options.js';
 import { ServiceWatch } from '../sharing/service-watch.js';
 import { StreamPool } from '../sharing/stream-pool.js';
 import type { RegistryChangesEvent, RegistryEvent, WatchOptions } from '../watch/events.js';
@@ -52,11 +52,11 @@ import { subscriberPrefix } from './subscriber-prefix.js';
 /** Options for `registry.grant`. */
 export interface GrantOptions extends CallOptions {
   /** The time to live of a new lease, from 1,000 to 86,400,000 ms. Default: 10,000. */
-  readonly ttlMs?: number;
+  readonly ttlMs?: number | undefined;
   /** An existing lease to attach the instance to. By default, a new lease is created. */
-  readonly lease?: string;
+  readonly lease?: string | undefined;
   /** Shares the instance with other shared registrations of its ID, address and port. Default: false. */
-  readonly shared?: boolean;
+  readonly shared?: boolean | undefined;
 }
 
 /** The lease that an instance was attached to, and the revision of the registration. */
@@ -73,30 +73,30 @@ export interface DeregisterOptions extends CallOptions {
    * Fails with LEASE_MISMATCH unless the instance is still attached to this lease, so that a previous owner cannot
    * remove its replacement.
    */
-  readonly lease?: string;
+  readonly lease?: string | undefined;
 }
 
 /** Options for `registry.setStatus`. */
 export interface SetStatusOptions extends CallOptions {
   /** A human-readable reason, at most 256 characters. */
-  readonly reason?: string;
+  readonly reason?: string | undefined;
   /**
    * The operator's name. If set, the status is an override that lasts until an operator sets UP, whatever the owner
    * does.
    */
-  readonly operator?: string;
+  readonly operator?: string | undefined;
   /** The owner's lease. Fails with LEASE_MISMATCH unless the instance is still attached to it. */
-  readonly lease?: string;
+  readonly lease?: string | undefined;
   /** Makes the change even if fewer usable instances than the service's `minUsable` remain. */
-  readonly force?: boolean;
+  readonly force?: boolean | undefined;
 }
 
 /** Options for `setWeight`. */
 export interface SetWeightOptions extends CallOptions {
   /** The operator's name, which is recorded if the caller is not logged in. */
-  readonly operator?: string;
+  readonly operator?: string | undefined;
   /** Shown in the timeline. */
-  readonly reason?: string;
+  readonly reason?: string | undefined;
 }
 
 /** The result of a status change. */
@@ -112,14 +112,14 @@ export interface StatusSet {
 /** Options for `registry.putService`. */
 export interface PutServiceOptions extends CallOptions {
   /** Fails with VERSION_MISMATCH unless the settings have this version. 0 means that they must never have been set. */
-  readonly ifVersion?: number;
+  readonly ifVersion?: number | undefined;
   /** Stores changed health checks without trying them on the instances. */
-  readonly force?: boolean;
+  readonly force?: boolean | undefined;
   /** A reason to bypass a freeze. Requires `config override` on the namespace. */
-  readonly override?: string;
+  readonly override?: string | undefined;
   /** The author of the change and a comment. Both are shown in the timeline. */
-  readonly author?: string;
-  readonly comment?: string;
+  readonly author?: string | undefined;
+  readonly comment?: string | undefined;
 }
 
 /** Options and filters for `registry.listInstances`. */
@@ -131,25 +131,25 @@ export interface RegistryWatchOptions extends RegistrySelection, WatchOptions {
    * A unique name of 1 to 128 characters from `[A-Za-z0-9._:-]`. If set, drains wait until this watch has processed the
    * change. An event counts as processed when the next one is requested.
    */
-  readonly subscriber?: string;
+  readonly subscriber?: string | undefined;
 }
 
 /** Options for `registry.view`. */
 export interface RegistryViewOptions extends ViewOptions {
   /** Filters the instances. */
-  readonly selector?: InstanceSelector;
+  readonly selector?: InstanceSelector | undefined;
   /**
    * A unique name for this view. Drains wait until the view's listeners have been called. Defaults to a name based on
    * the host and process ID. With `false`, drains do not wait for this view.
    */
-  readonly subscriber?: string | false;
+  readonly subscriber?: string | false | undefined;
   /**
    * Without a quorum, the view starts from one member's local state or from the client's `cacheDir`, and `staleMs` is
    * its age. With `false`, it waits for a quorum. Default: true.
    */
-  readonly allowStale?: boolean;
+  readonly allowStale?: boolean | undefined;
   /** Receives the service's settings when the view connects and when they change. @internal */
-  readonly onSettings?: (settings: BalancingSettings) => void;
+  readonly onSettings?: ((settings: BalancingSettings) => void) | undefined;
 }
 
 /** A live map of one service's instances by ID. */
@@ -179,7 +179,7 @@ export class RegistryClient {
    * closed. Keep-alives fail over between members, and the instance is re-registered if its lease expires.
    * @throws QuorateError INVALID_NAME, INVALID_FIELD, INVALID_TTL
    */
-  async register(instance: InstanceData, options?: RegistrationOptions): Promise<Registration> {
+  async register(instance: Input<InstanceData>, options?: RegistrationOptions): Promise<Registration> {
     const isRetried = flag(options?.retryInBackground ?? false, 'retryInBackground');
     const granted = isRetried ? undefined : await this.grant(instance, { ...options, shared: isShared(options) });
     const registration = new Registration(this, this.keepAlives, this.connection, instance, granted, options, () =>
@@ -194,7 +194,7 @@ export class RegistryClient {
    * Registers an instance once, without sending keep-alives.
    * @throws QuorateError LEASE_NOT_FOUND
    */
-  async grant(instance: InstanceData, options?: GrantOptions): Promise<Granted> {
+  async grant(instance: Input<InstanceData>, options?: GrantOptions): Promise<Granted> {
     const request = {
       instance: instanceMessage(instance),
       ttlMs: options?.ttlMs ?? 10_000,
@@ -277,7 +277,7 @@ export class RegistryClient {
   async putService(
     namespace: string,
     name: string,
-    settings: ServiceSettings,
+    settings: Input<ServiceSettings>,
     options?: PutServiceOptions,
   ): Promise<{ readonly version: number; readonly revision: number }> {
     const request = {

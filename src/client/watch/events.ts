@@ -59,9 +59,9 @@ export type RegistryEvent = SnapshotEvent<Instance> | RegistryChangesEvent | Pro
 /** Options that every watch accepts. */
 export interface WatchOptions {
   /** Starts with the changes after this revision instead of a snapshot. */
-  readonly afterRevision?: number;
+  readonly afterRevision?: number | undefined;
   /** Also yields progress events. */
-  readonly progress?: boolean;
+  readonly progress?: boolean | undefined;
   /** Ends the iteration when aborted. */
-  readonly signal?: AbortSignal;
+  readonly signal?: AbortSignal | undefined;
 }

@@ -33,7 +33,7 @@ export interface ViewChange<Item> {
 /** Options that every view accepts. */
 export interface ViewOptions {
   /** Closes the view when aborted. */
-  readonly signal?: AbortSignal;
+  readonly signal?: AbortSignal | undefined;
 }
 
 interface Waiter {
@@ -144,6 +144,11 @@ export class LiveView<Item extends { readonly revision: number }, Changes extend
   /** Stops watching. `current` keeps its last state. */
   close(): void {
     this.end(undefined);
+  }
+
+  /** Calls `close()` at the end of a `using` or `await using` block. */
+  [Symbol.dispose](): void {
+    this.close();
   }
 
   private readonly onAbort = (): void => this.close();

@@ -83,6 +83,11 @@ export class Watch<Event extends { readonly kind: string; readonly revision: num
     this.end(undefined);
   }
 
+  /** Calls `close()` at the end of a `using` or `await using` block. */
+  [Symbol.dispose](): void {
+    this.close();
+  }
+
   private start(): void {
     const { signal } = this.options;
     if (signal?.aborted) {
