@@ -17,6 +17,7 @@ export const releases: readonly Release[] = [
   { version: '0.5.0', commit: '2c75416194743a222f52d6665b37534d98800b1e', level: 19 },
   { version: '0.6.0', commit: 'a85e0db03c63b689a7fa7899360cca5dde7957a9', level: 20 },
   { version: '0.7.0', commit: '16559780489379d0ae78bc9ae82a443b1f310b88', level: 21 },
+  { version: '0.8.0', commit: '7ada26249436918655b8e1c7440e2278a4b4497b', level: 22 },
 ];
 
 /** Whether `release` is `version` or a later one. */

@@ -13,7 +13,7 @@ export interface Replayed {
   readonly image: string;
 }
 
-const hashEvery = 25;
+export const hashEvery = 25;
 
 export function fail(error: unknown): never {
   throw error;

@@ -2,34 +2,70 @@
  * Logs in virtual time, for the rules of a feature level that the scenario cannot reach, because they need an expiry, an
  * outage or a race. Only record.ts runs them, so a later change here does not affect a recording.
  */
-import { present } from '../../../src/base/assert.js';
-import { clusterTime, index, term } from '../../../src/base/ids.js';
+import { assert, present } from '../../../src/base/assert.js';
+import { clusterTime, index, type Principal, term } from '../../../src/base/ids.js';
 import { limits } from '../../../src/base/limits.js';
 import type { Batch } from '../../../src/core/machine/batch.js';
 import { LEASE_EXTENSION } from '../../../src/core/machine/bounds.js';
+import type { Command } from '../../../src/core/machine/commands/all.js';
 import type { AuthChange } from '../../../src/core/machine/commands/change-auth.js';
+import type { ProposalMove } from '../../../src/core/machine/commands/proposal-move.js';
 import type { Applied } from '../../../src/core/machine/types.js';
+import { agentKey, nodeKey } from '../../../src/core/model/agent-record.js';
+import { checkedTargetOf } from '../../../src/core/model/checked-target.js';
+import { message, quoting } from '../../../src/core/model/messages/message.js';
+import { instanceKey } from '../../../src/core/model/registry-keys.js';
 import type { Entry } from '../../../src/core/raft/types.js';
-import { encodeBatch } from '../../../src/replica/codec/batch-codec.js';
+import { decodeBatch, encodeBatch } from '../../../src/replica/codec/batch-codec.js';
 import { encodeCommand } from '../../../src/replica/codec/command-codec.js';
-import { Level } from '../../../src/wire/proto/gen/internal.js';
-import { deregister, keepAlive, register } from '../../core/machine/builders.js';
+import { Level, type LevelIn } from '../../../src/wire/proto/gen/internal.js';
+import {
+  bulk,
+  bytes,
+  deregister,
+  document,
+  grant,
+  keepAlive,
+  leaseId,
+  publish,
+  put,
+  register,
+  setHealth,
+  txn,
+} from '../../core/machine/builders.js';
 import { WALL } from '../../core/machine/driver.js';
-import { evidence, move, ReleaseDriver } from '../../core/machine/release-builders.js';
+import { changes, evidence, move, ReleaseDriver } from '../../core/machine/release-builders.js';
+import { basePath, curatorNode, setBasePaths } from '../../protocols/zookeeper/curator-nodes.js';
+import { hashEvery } from './replay.js';
 
 const dayMs = 86_400_000;
 
+/** Applies exactly the entries that it records, because lease IDs are derived from the log index. */
 class Recorder extends ReleaseDriver {
   readonly log: Entry[] = [];
 
-  constructor(level: number) {
-    super();
-    this.level = level;
-    this.append('level', Level.encode({ level }));
-  }
-
   get wallMs(): number {
     return WALL + this.clock + this.outageMs;
+  }
+
+  /** Sets the feature level, and with a `timelineId` also starts an era. */
+  setLevel(level: number, era: LevelIn = {}): void {
+    this.level = level;
+    this.append('level', Level.encode({ ...era, level }));
+  }
+
+  /** Applies a command that must succeed. */
+  runAs(principal: Principal | undefined, command: Command): void {
+    const [outcome] = this.requests([{ command, requestId: '', principal }]);
+    assert(outcome?.result.kind !== 'error', `expected success, got ${JSON.stringify(outcome)}`);
+  }
+
+  /** Advances the clock in steps of half a second, and renews the leases at each. */
+  pass(ms: number, ...leases: string[]): void {
+    for (const end = this.clock + ms; this.clock < end; ) {
+      this.clock += 500;
+      this.run(keepAlive(...leases));
+    }
   }
 
   override apply(batch: Batch): Applied {
@@ -37,12 +73,13 @@ class Recorder extends ReleaseDriver {
       ...run,
       commands: requests.map(({ command, requestId, principal }) => encodeCommand(command, requestId, principal)),
     }));
-    this.append('commands', encodeBatch(batch.clock, batch.wallMs, runs, batch.overload, batch.partitioned));
-    return super.apply(batch);
+    return this.append('commands', encodeBatch(batch.clock, batch.wallMs, runs, batch.overload, batch.partitioned));
   }
 
-  private append(kind: Entry['kind'], data: Uint8Array): void {
-    this.log.push({ index: index(this.log.length + 1), term: term(1), kind, data });
+  private append(kind: Entry['kind'], data: Uint8Array): Applied {
+    const entry = { index: index(this.log.length + 1), term: term(1), kind, data };
+    this.log.push(entry);
+    return super.apply(decodeBatch(entry));
   }
 }
 
@@ -118,12 +155,182 @@ function stormRecovery(driver: Recorder): void {
   driver.overload = undefined;
 }
 
-const scripts: Readonly<Record<number, readonly ((driver: Recorder) => void)[]>> = {
-  21: [expiredTokens, lateRewrap, frozenRetry, evacuationFallback, stormRecovery],
+/**
+ * The discovery sweep lets a service recover after expiry has run. Below level 22, the service stays in the table's
+ * `touched` set, and only the next entry shortens its hold, by that entry's clock.
+ */
+function sweptRecovery(driver: Recorder): void {
+  const path = `/level-${driver.level}`;
+  const ids = ['a', 'b', 'c', 'd'];
+  for (const id of ids) driver.ok(register(id, { address: '127.0.0.1', port: 1 }, '', 3_000), 'register');
+  for (const id of ids) driver.ok(put(`${path}/web/new-${id}`, curatorNode({ id: `new-${id}` })), 'put');
+  driver.advance(driver.clock + 3_001);
+  driver.ok(setBasePaths(basePath(path)), 'txn');
+  assert(driver.machine.service('prod', 'web')?.suspects === ids.length, 'self-preservation keeps the instances');
+  driver.pass(2_000);
+  driver.ok(setBasePaths(), 'txn');
+  settle(driver);
+}
+
+/** Lets every instance and hold expire, so that the next script starts with an empty service. */
+function settle(driver: Recorder): void {
+  for (let i = 0; i < 3; i++) driver.advance(driver.clock + 3_600_000);
+  assert(!driver.machine.service('prod', 'web')?.listed, 'no instance is left');
+}
+
+/** The result of a check arrives after the check was replaced. */
+function replacedCheck(driver: Recorder): void {
+  const instance = (path: string) => ({ address: '127.0.0.1', port: 80, checks: [{ http: { path } }] });
+  const { lease } = driver.ok(register('a', instance('/old'), ''), 'register');
+  driver.ok(register('a', instance('/new'), lease), 'register');
+  for (const path of ['/old', '/new']) {
+    const target = checkedTargetOf(bytes(JSON.stringify(instance(path))), undefined);
+    driver.ok({ ...setHealth('a', 'PASSING', lease, path), target } as Command, 'setHealth');
+  }
+  settle(driver);
+}
+
+/** After an outage and a reconnect storm, one agent renews and one does not. Only the first saves the service. */
+function unrenewedHosts(driver: Recorder): void {
+  const hosts = { renewed: 'a1', lost: 'a2' };
+  for (const [id, lease] of Object.entries(hosts)) {
+    driver.ok(grant(lease, 10_000), 'leaseGrant');
+    const json = bytes(JSON.stringify({ id, agent: { node: id, id, name: 'web' } }));
+    const instances = [{ action: 'register', key: instanceKey('prod', 'web', id), json, atMs: WALL }] as const;
+    const node = JSON.stringify({ address: '127.0.0.1', agent: { services: [], checks: [] } });
+    const records = txn([], [put(nodeKey(id), node), put(agentKey(id), '{}', { lease: leaseId(lease) })]);
+    const registry = { grants: [], renewals: [], releases: [], nodeFaults: [], instances };
+    driver.ok({ ...records, ownsRecords: true, registry }, 'txn');
+  }
+  for (const id of 'abcd') driver.ok(register(id, { id }, ''), 'register');
+  driver.outageMs += 60_000;
+  driver.overload = { lastAt: clusterTime(driver.clock + 500), steady: [] };
+  driver.pass(15_000, hosts.renewed);
+  driver.overload = undefined;
+  // An agent that returns and then expires has renewed since the outage.
+  driver.ok(grant('a3', 1_000), 'leaseGrant');
+  driver.ok({ ...txn([], [put(agentKey('lost'), '{}', { lease: leaseId('a3') })]), ownsRecords: true }, 'txn');
+  driver.pass(1_500, hosts.renewed);
+  for (const id of Object.keys(hosts)) driver.run(deregister(id));
+  settle(driver);
+}
+
+/** Connections wait at a member from between the deadlines of two leases, so only the later one is extended. */
+function backlogWait(driver: Recorder): void {
+  driver.ok(register('early', {}, '', 1_000), 'register');
+  driver.ok(register('late', {}, '', 2_000), 'register');
+  driver.overload = { lastAt: clusterTime(0), waitingSince: clusterTime(driver.clock + 1_500), steady: [] };
+  driver.pass(4_000);
+  assert(driver.machine.service('prod', 'web')?.listed === 1, 'one lease is extended');
+  driver.overload = undefined;
+  settle(driver);
+}
+
+function revokedTokens(driver: Recorder): void {
+  const change = (change: AuthChange) => driver.ok({ kind: 'changeAuth', change }, 'ok');
+  const revoke = (name: string) => {
+    change({ action: 'addToken', user: 'ci', name, sha256: name, grants: [], expiresAtMs: driver.wallMs + dayMs });
+    change({ action: 'revokeToken', user: 'ci', name });
+  };
+  change({ action: 'addUser', user: 'ci', roles: [] });
+  revoke('first');
+  const forgottenAt = driver.clock + limits.revokedTokenMs;
+  driver.advance(forgottenAt - 1);
+  revoke('just before');
+  driver.advance(forgottenAt);
+  revoke('just after');
+}
+
+/** A rollback's error text gets into a release, a proposal that becomes due, and the results of two requests. */
+function redactedQuotes(driver: Recorder): void {
+  const bad = publish(changes({ quoted: 'bad' }));
+  driver.ok(publish(changes({ quoted: 'stable' })), 'configPublish');
+  const proposal = propose(driver, 'quoted', 'bad', { atMs: driver.wallMs + 1_000 });
+  const id = driver.begin({ quoted: 'bad' });
+  const { chosen, rest } = evidence();
+  const detail = 'cannot parse "bad"';
+  const found = { chosen, rest, canaries: [], values: [], leastMs: 0, memory: { incident: { detail } } };
+  const why = quoting(message('finding', 'a canary failed'), detail);
+  driver.analyze(id, evidence(), { decision: { ...found, verdict: 'BAD', why, action: { kind: 'rollback' } } });
+  driver.run(moveProposal(proposal, { move: 'due', nowMs: driver.wallMs }));
+  driver.run(bad, 'request');
+  driver.run(bulk('stream', 1, [bad]));
+  driver.ok({ kind: 'configForget', namespace: 'prod', key: 'quoted', version: 2 }, 'configPublish');
+}
+
+/** Returns the ID of the new proposal. */
+function propose(driver: Recorder, key: string, value: string, given: object, by?: Principal): number {
+  const terms = { atMs: 0, untilMs: 0, approvals: 0, override: '', ...given };
+  driver.runAs(by, { ...publish(changes({ [key]: value })), kind: 'propose', terms, replaces: 0 });
+  return driver.machine.revision;
+}
+
+function moveProposal(id: number, how: ProposalMove): Command {
+  return { kind: 'proposalMove', id, names: [], ...how };
+}
+
+/** A fork holds two scheduled changes past their time, and one of them is resumed. */
+function heldProposals(driver: Recorder): void {
+  driver.setLevel(driver.level, { timelineId: 1, wallMs: driver.wallMs });
+  const atMs = driver.wallMs + 1_000;
+  const resumed = propose(driver, 'resumed', 'x', { atMs });
+  const held = propose(driver, 'held', 'x', { atMs });
+  driver.setLevel(driver.level, { timelineId: 2, wallMs: driver.wallMs, followsLoss: true });
+  driver.advance(driver.clock + 2_000);
+  const due = { move: 'due', nowMs: driver.wallMs } as const;
+  for (const id of [resumed, held]) driver.runAs(undefined, moveProposal(id, due));
+  for (const how of [{ move: 'resume' } as const, due]) driver.runAs(undefined, moveProposal(resumed, how));
+  assert(!!driver.machine.config('prod', 'resumed') && !driver.machine.config('prod', 'held'), 'one is published');
+}
+
+/** A write reuses one removed name, and a new user might own another, which only had an instance. */
+function namespaceHandover(driver: Recorder): void {
+  const finish = { directories: [], readAt: 0 };
+  for (const value of ['1', '2']) driver.ok(publish([document('reused/a', value)]), 'configPublish');
+  driver.ok({ ...register('a', {}, ''), namespace: 'idle' } as Command, 'register');
+  settle(driver);
+  driver.ok({ kind: 'removeNamespace', namespace: 'reused', documents: ['a'], finish }, 'ok');
+  driver.ok({ kind: 'removeNamespace', namespace: 'idle', documents: [], finish }, 'ok');
+  driver.ok(publish([document('reused/b', '1')]), 'configPublish');
+  driver.ok({ kind: 'changeAuth', change: { action: 'addUser', user: 'next', roles: [] } }, 'ok');
+}
+
+/** One approver is deleted and one loses the permission before the last approval arrives. */
+function lapsedApprovals(driver: Recorder): void {
+  const idOf = (user: string) => driver.machine.auth.users.get(user)?.id;
+  const change = (change: AuthChange) => driver.runAs(idOf('root'), { kind: 'changeAuth', change });
+  change({ action: 'enable', signingKey: 'first', admin: { user: 'root', passwordHash: 'hash' } });
+  for (const user of ['ann', 'bob', 'cem', 'dan']) change({ action: 'addUser', user, roles: ['root'] });
+  const id = propose(driver, 'reviewed', 'x', { approvals: 2 }, idOf('ann'));
+  const approve = (user: string) => driver.runAs(idOf(user), moveProposal(id, { move: 'approve' }));
+  approve('bob');
+  change({ action: 'deleteUser', user: 'bob' });
+  approve('cem');
+  change({ action: 'revokeRole', user: 'cem', role: 'root' });
+  approve('dan');
+  assert(!driver.machine.config('prod', 'reviewed'), 'only one approval counts');
+  approve('root');
+  change({ action: 'rotateSigningKey', signingKey: 'second' });
+  change({ action: 'disable' });
+}
+
+/** A number sets the feature level. */
+const scripts: Readonly<Record<number, readonly (number | ((driver: Recorder) => void))[]>> = {
+  21: [21, expiredTokens, lateRewrap, frozenRetry, evacuationFallback, stormRecovery],
+  22: [
+    // The rules that level 22 replaced.
+    ...[21, sweptRecovery, stormRecovery, settle, unrenewedHosts, replacedCheck],
+    ...[22, sweptRecovery, stormRecovery, settle, unrenewedHosts, replacedCheck, backlogWait],
+    ...[revokedTokens, redactedQuotes, heldProposals, namespaceHandover, lapsedApprovals],
+  ],
 };
 
 export function scriptedLog(level: number): Entry[] {
-  const driver = new Recorder(level);
-  for (const script of present(scripts[level], `level ${level} has scripts`)) script(driver);
+  const driver = new Recorder();
+  for (const step of present(scripts[level], `level ${level} has scripts`))
+    if (typeof step === 'number') driver.setLevel(step);
+    else step(driver);
+  // The last sample of the chain hash then covers every write.
+  while (driver.log.length % hashEvery > 0) driver.advance(driver.clock);
   return driver.log;
 }
