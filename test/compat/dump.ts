@@ -1,5 +1,6 @@
 /** Dumps all data of a cluster in the recorded format. */
 import { createHash } from 'node:crypto';
+import { status as Code } from '@grpc/grpc-js';
 import { isRecord } from './difference.js';
 import type { Raw } from './raw.js';
 
@@ -52,7 +53,7 @@ export async function dump(raw: Raw): Promise<Dump> {
   const all = await raw.callWithRetry<RangeResponse>('etcdserverpb.KV/Range', everything);
   const status = await raw.callWithRetry<{ compacted_revision: string }>('quorate.v1.ClusterService/Status');
   const revision = Number(all.header.revision);
-  const compacted = Number(status.compacted_revision);
+  const compacted = await compactedAnywhere(raw, Number(status.compacted_revision), revision);
   const keys = all.kvs.map(keyOf);
   const old: Record<string, Key[]> = {};
   for (const at of [Math.min(compacted + 1, revision), Math.floor((compacted + revision) / 2)]) {
@@ -67,6 +68,23 @@ export async function dump(raw: Raw): Promise<Dump> {
     documents: await documentsOf(raw, keys),
     services: await servicesOf(raw, keys),
   };
+}
+
+/** A removed namespace is compacted ahead of the cluster, and that limits the reads of all keys. */
+async function compactedAnywhere(raw: Raw, compacted: number, revision: number): Promise<number> {
+  const isReadable = (at: number) =>
+    raw.callWithRetry('etcdserverpb.KV/Range', { ...everything, revision: at, count_only: true }).then(
+      () => true,
+      (error: unknown) => (isRecord(error) && error.code === Code.OUT_OF_RANGE ? false : Promise.reject(error)),
+    );
+  if (compacted >= revision || (await isReadable(compacted + 1))) return compacted;
+  let [unreadable, readable] = [compacted + 1, revision];
+  while (readable - unreadable > 1) {
+    const middle = Math.floor((unreadable + readable) / 2);
+    if (await isReadable(middle)) readable = middle;
+    else unreadable = middle;
+  }
+  return readable;
 }
 
 /** Returns the events of the revisions `from` to `to`, as reported by a watch. */

@@ -24,6 +24,7 @@ const programs = [
   { name: 'timeline', file: 'timeline.mjs', since: '0.5.0' },
   { name: 'groups', file: 'groups.mjs', since: '0.6.0' },
   { name: 'namespaces', file: 'namespaces.mjs', since: '0.7.0' },
+  { name: 'remains', file: 'remains.mjs', since: '0.8.0' },
 ];
 
 /** The programs that have run with this version on both sides, where the release makes no difference. */

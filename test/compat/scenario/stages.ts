@@ -5,6 +5,7 @@ import { stage040 } from './added-in-040.js';
 import { stage050 } from './added-in-050.js';
 import { stage060 } from './added-in-060.js';
 import { stage070 } from './added-in-070.js';
+import { stage080 } from './added-in-080.js';
 import { read020, read030 } from './read.js';
 import { rest020, rest030 } from './rest.js';
 import { type Steps, steps020, steps030 } from './resume.js';
@@ -31,6 +32,7 @@ const stages: readonly Stage[] = [
   stage050,
   stage060,
   stage070,
+  stage080,
 ];
 
 /** Returns members with the listeners that the release's stages use. */
