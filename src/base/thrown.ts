@@ -1,7 +1,13 @@
 /** Reads the fields of a caught value, which may be anything. */
 
+/**
+ * A failed connection to a host name with several addresses is an AggregateError without a message, so that yields the
+ * messages of its errors. This avoids `instanceof`, which fails for Node's own errors in Jest.
+ */
 export function errorMessage(thrown: unknown): string {
-  return thrown instanceof Error ? thrown.message : String(thrown);
+  const { message, errors }: { message?: unknown; errors?: unknown } = Object(thrown);
+  if (typeof message !== 'string') return String(thrown);
+  return message === '' && Array.isArray(errors) ? errors.map((each) => errorMessage(each).trim()).join(', ') : message;
 }
 
 /** Returns the `code` of a system or library error, such as ENOENT. */

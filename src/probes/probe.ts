@@ -1,6 +1,6 @@
 /** The Probe interface, implemented once for each kind of check. */
 import { lookupBusy } from '../base/system/host-lookup.js';
-import { errorCode } from '../base/thrown.js';
+import { errorCode, errorMessage } from '../base/thrown.js';
 
 export type ProbeResult = (
   | { readonly kind: 'passed' }
@@ -45,7 +45,7 @@ export const connectionEnded = failed('the connection closed without a response'
 /** Converts a system error to a probe result. */
 export function resultOf(error: unknown): ProbeResult {
   const code = errorCode(error) ?? '';
-  const reason = errorMessages.get(code) ?? (error instanceof Error ? error.message || code : String(error));
+  const reason = errorMessages.get(code) ?? (errorMessage(error) || code);
   return { kind: localErrors.has(code) ? 'unable' : 'failed', reason };
 }
 

@@ -205,7 +205,7 @@ export class Members {
       request.on('error', (error) => {
         // A caller that gave up says nothing about the member.
         if (!signal.aborted) this.onUnreachable(member);
-        const reason = signal.aborted ? 'timed out' : errorMessage(error) || 'cannot connect';
+        const reason = signal.aborted ? 'timed out' : errorMessage(error);
         reject(new MemberError(member, reason, isConnected));
       });
       request.on('close', () => {

@@ -4,6 +4,7 @@ import { type IncomingMessage, request } from 'node:http';
 import { request as secureRequest } from 'node:https';
 import type * as z from 'zod';
 import { pause } from '../../../base/async/timers.js';
+import { errorMessage } from '../../../base/thrown.js';
 import { pem } from '../../../client/connection/tls.js';
 import { RenewedSecret } from '../../../terminal/connect/renewed-secret.js';
 import { CommandError, CommandExit } from '../../../terminal/exit-codes.js';
@@ -154,7 +155,7 @@ export class ConsulServer {
   }
 
   private unreachable(error: unknown): CommandError {
-    const reason = error instanceof Error ? error.message.trim() : String(error);
+    const reason = errorMessage(error).trim();
     const { endpoints, tls } = this.servers;
     const advice =
       tls && this.role === 'Consul' && /certificate|alert|socket hang up|ECONNRESET/i.test(reason)

@@ -88,18 +88,10 @@ export class PeerClient {
     })
       .catch((error: unknown) => {
         outgoing.destroy();
-        throw new PeerError(causeOf(error), { cause: error });
+        throw new PeerError(errorMessage(error), { cause: error });
       })
       .finally(() => clearTimeout(timer));
   }
-}
-
-/**
- * Returns an error's message. A failed connection to a host with several addresses is an AggregateError without one.
- */
-function causeOf(error: unknown): string {
-  if (error instanceof AggregateError) return causeOf(error.errors[0]);
-  return errorMessage(error);
 }
 
 /** Normalizes a value to a list, because older Eureka servers send a single element without the array. */
