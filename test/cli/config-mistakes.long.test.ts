@@ -29,6 +29,12 @@ it('a release without matching consumers and a schema pattern without * print a 
   expect((await quorate('config schema put prod/web -', { ...person, input: '{}' })).errors).toContain("'prod/web/*'");
 });
 
+it.each(['\r', '\r\n'])('a schema that was saved with the line ending %j is printed as valid JSON', async (end) => {
+  await quorate('config schema put prod/mac.json -', { input: ['{', '"type": "object"', '}', ''].join(end) });
+  for (const options of [{}, person])
+    expect(JSON.parse((await quorate('config schema get prod/mac.json', options)).output)).toEqual({ type: 'object' });
+});
+
 it('storing a secret warns about older plain-text versions and a trailing newline', async () => {
   const { command } = await startMember();
   const seal = async (value: string) => (await command('config put prod/a --secret -', value)).errors;

@@ -75,7 +75,8 @@ function getCommand(terminal: Terminal): Command {
         const { namespace, key: pattern } = documentPrefix(name);
         if (!schema)
           throw new QuorateError('SCHEMA_NOT_FOUND', `schema ${name} does not exist`, { namespace, pattern });
-        printResult(schema, () => schema.text.trimEnd());
+        // A lone CR is whitespace in JSON, but would be printed as an escape.
+        printResult(schema, () => schema.text.trimEnd().replace(/\r(?!\n)/g, '\n'));
       }),
     );
 }
