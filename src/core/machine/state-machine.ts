@@ -376,6 +376,7 @@ export class StateMachine {
     parts.chosenIds = 0;
     this.appliedTerm = batch.term;
     this.remembered = 0;
+    const previousLevel = parts.level;
     if (batch.level !== undefined && batch.level > parts.level) this.raiseLevel(batch.level);
     if (batch.era && parts.level >= since.eras && parts.era.start(parts, batch.era, batch.term)) {
       this.log.onFork(batch.era);
@@ -403,6 +404,8 @@ export class StateMachine {
     // The commands may have added the first lease, and expiry may have removed the last.
     parts.resumption.observe(parts, batch.wallMs, false);
     continueHealthResets(parts);
+    if (previousLevel < since.bracketedAddresses && parts.level >= since.bracketedAddresses)
+      this.discovery.restartSweep();
     this.discovery.continueSweep();
     // The steps above can add local instances, or change whether a healthy remote one exists.
     settleEvacuations(parts);

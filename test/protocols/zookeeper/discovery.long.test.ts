@@ -1,6 +1,6 @@
 /** `zookeeper.discovery`: znodes and service instances are derived from each other. */
 
-import { describe, expect, test, vi } from 'vitest';
+import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { present } from '../../../src/base/assert.js';
 import type { MemberId } from '../../../src/base/ids.js';
 import { KNOWN_LEVEL, since } from '../../../src/base/levels.js';
@@ -14,11 +14,12 @@ import { sanitizeName } from '../../../src/core/model/sanitize-name.js';
 import { READ_ONLY_ACL } from '../../../src/core/model/znode-acl.js';
 import { DiscoveryKeeper } from '../../../src/protocols/zookeeper/discovery-keeper.js';
 import { del, deregister, put, putService, range, setHealth, setStatus, txn } from '../../core/machine/builders.js';
+import { startApi } from '../../server/api-client.js';
 import { FakeReplica } from '../../support/fake-replica.js';
 import { deregister as deregisterFrom, register } from '../../support/registered.js';
 import { until } from '../../support/until.js';
 import { Mode } from './calls.js';
-import type { Client } from './client.js';
+import { Client } from './client.js';
 import { basePath, curatorNode, dubboClass, setBasePaths, springClass } from './curator-nodes.js';
 import { startMember } from './fixture.js';
 
@@ -318,6 +319,27 @@ describe('an instance from another protocol', () => {
       'scheme://[address]:ssl-port',
     ]);
     expect(await childrenOf(client)).toEqual(['a', 'b', 'c']);
+  });
+
+  test('may have an IPv6 address in brackets, also if it was registered before the feature level', async () => {
+    const replica = new FakeReplica();
+    replica.level = since.bracketedAddresses - 1;
+    replica.advance(0);
+    const api = await startApi(silentLog, {}, replica);
+    onTestFinished(() => api.stop());
+    const client = await Client.open(`127.0.0.1:${api.server.port}`, {}, 0);
+    replica.apply(setBasePaths(basePath()));
+    const add = (id: string, address: string) => register(replica, { service: 'web', id, address });
+    add('plain', '::1');
+    add('old', '[::1]');
+    expect(await childrenOf(client)).toEqual(['plain']);
+
+    replica.level = since.bracketedAddresses;
+    add('new', '[::1]');
+    add('no-ipv6', '[web]');
+    expect(await childrenOf(client)).toEqual(['new', 'old', 'plain']);
+    const { address, uriSpec } = await dataOf(client, `${web}/plain`);
+    expect(await dataOf(client, `${web}/old`)).toMatchObject({ address, uriSpec });
   });
 
   test('has a read-only znode', async () => {

@@ -2,6 +2,8 @@
 
 import type { Key } from '../../../../base/ids.js';
 import { isObject, type JsonObject } from '../../../../base/json/json-object.js';
+import { since } from '../../../../base/levels.js';
+import { withoutBrackets } from '../../../../base/settings/address.js';
 import type { BasePath, PayloadFormat } from '../../../../base/settings/base-paths.js';
 import { sha256 } from '../../../model/digest.js';
 import { namesIn } from './paths.js';
@@ -16,8 +18,9 @@ const payloadClasses: Readonly<Record<PayloadFormat, string | undefined>> = {
   dubbo: 'org.apache.dubbo.registry.zookeeper.ZookeeperInstance',
 };
 
-export function hasUriHost({ address }: JsonObject): boolean {
-  return typeof address === 'string' && uriHost.test(address);
+export function hasUriHost({ address }: JsonObject, level: number): boolean {
+  if (typeof address !== 'string') return false;
+  return uriHost.test(level >= since.bracketedAddresses && address.includes(':') ? withoutBrackets(address) : address);
 }
 
 /** Dubbo's consumers ignore an instance without a metadata revision, so only one that has it needs their class. */
@@ -33,7 +36,7 @@ export function digestOf({ address, port, ports, zone, version, metadata, regist
 
 export function derivedData(path: Key, format: PayloadFormat, instance: JsonObject): Uint8Array {
   const { service: name, id } = namesIn(path);
-  const address = String(instance.address);
+  const address = withoutBrackets(String(instance.address));
   const port = integerOf(instance.port) ?? 0;
   const metadata = metadataOf(instance);
   const securePort = isObject(instance.ports) ? integerOf(instance.ports.secure) : undefined;

@@ -92,6 +92,13 @@ export class Discovery implements DiscoveryView {
     );
   };
 
+  /** Starts a sweep for a feature level that gives more instances a derived znode. */
+  restartSweep(): void {
+    if (this.paths.length === 0) return;
+    startSweep(this.parts.keys);
+    this.commit();
+  }
+
   /** Does one log entry's share of a sweep. */
   continueSweep(): void {
     if (!this.isSweeping) return;
@@ -250,7 +257,7 @@ export class Discovery implements DiscoveryView {
   private derivedNodes(key: Key, instance: JsonObject): Map<Key, DerivedLink> {
     const nodes = new Map<Key, DerivedLink>();
     const name = parseInstanceKey(key);
-    if (!name || !hasUriHost(instance)) return nodes;
+    if (!name || !hasUriHost(instance, this.parts.level)) return nodes;
     const source = sourceOf(instance);
     for (const base of this.paths) {
       if (base.namespace !== name.namespace || source?.path.startsWith(`${base.path}/`)) continue;
