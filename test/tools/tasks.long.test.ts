@@ -3,7 +3,7 @@ import { spawnSync } from 'node:child_process';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import { expect, it } from 'vitest';
-import { tasksOf } from '../../tools/tasks.mjs';
+import { type Task, tasksOf } from '../../tools/tasks.mjs';
 import config from '../../tools/verify/vitest.config.js';
 
 /** Does not wait for a heavy job that may be running on this host. */
@@ -33,6 +33,22 @@ it('passes options to the task, and returns its exit code', () => {
   expect(listed.status).toBe(0);
   expect(run('bench', 'etcd', '--no-such-option').status).not.toBe(0);
 });
+
+it.each(['all', 'soak'])(
+  'the time given for verify -- %s is the sum of its tasks, within a quarter of an hour',
+  (name) => {
+    const minutesOf = ({ description }: Task) => {
+      const [, amount = 0, unit] = /\((?:about )?([\d.]+) (h|min)\b/.exec(description) ?? [];
+      return Number(amount) * (unit === 'h' ? 60 : 1);
+    };
+    const sum = (isCounted: (task: Task) => boolean) =>
+      tasksOf('verify')
+        .filter(isCounted)
+        .reduce((total, task) => total + minutesOf(task), 0);
+    const needed = sum(({ isRunner, tier = 'all' }) => !isRunner && tier === name);
+    expect(Math.abs(sum((task) => task.name === name) - needed)).toBeLessThanOrEqual(15);
+  },
+);
 
 it('names only files that exist', () => {
   const files = readFileSync('tools/tasks.mjs', 'utf8').match(/\b(?:test|bench|examples|docs)\/[\w./-]+\.\w+/g) ?? [];
