@@ -117,12 +117,19 @@ it('Someone leaves', async () => {
   await as(had.spare).config.proposals.propose([{ name: 'prod/a', put: 'bad' }], later);
   const { id } = await root.config.proposals.propose([{ name: 'prod/b', put: 'bad' }], { ...later, approvals: 1 });
   await eve.config.proposals.approve(id);
+  // Later changes fill the default list.
+  await eve.auth.addUser('mallory', { roles: ['root'] });
+  await Promise.all(Array.from({ length: 100 }, (_, at) => eve.config.put(`busy/${at}`, 'new')));
   expect(await working(had)).toEqual(Object.keys(had));
 
   await perform(page, 'Someone leaves', async (step) => {
     expect(await type(step('quorate user delete'), 'y')).toContain('by hand: quorate user passwd bob');
     await type(step('quorate user passwd'), 'of bob', 'of bob');
-    expect(await type(step('quorate changes'))).toContain('bob');
+    const [access = '', recent = ''] = step('quorate changes').split('\n');
+    expect(await type(access)).toMatch(/mallory.*bob/s);
+    const others = await type(recent);
+    expect(others).toContain('busy/99');
+    expect(others).not.toContain('mallory');
   });
   expect(await working(had)).toEqual([]);
   expect(await openProposals()).toEqual([]);
@@ -130,11 +137,13 @@ it('Someone leaves', async () => {
 });
 
 it('A credential leaked', async () => {
-  await root.auth.addUser('ci', { roles: ['prod'] });
+  await root.auth.addUser('ci', { roles: ['root'] });
   await root.auth.addUser('ann', { password: 'leaked', roles: ['prod'] });
   const password = { user: 'ann', password: 'leaked' };
+  const deploy = { token: (await root.auth.createToken('deploy', { user: 'ci', grants: ['admin'] })).secret };
   const had = {
-    deploy: { token: (await root.auth.createToken('deploy', { user: 'ci' })).secret },
+    deploy,
+    spare: { token: (await as(deploy).auth.createToken('spare', { user: 'root', grants: ['admin'] })).secret },
     password,
     session: { token: (await root.auth.login('ann', 'leaked')).session },
     made: { token: (await as(password).auth.createToken('made')).secret },
@@ -153,7 +162,10 @@ it('A credential leaked', async () => {
     const printed = await type(step('quorate token revoke'), 'n', 'new one', 'new one', 'n');
     for (const [, command = ''] of printed.matchAll(/to end it: (.*)/g))
       await type(command, ...(command.includes('token revoke') ? ['n'] : []));
-    expect(await type(step('quorate audit'))).toContain('prod/deploy');
+    const used = await type(step('quorate audit --who ci'));
+    expect(used).toMatch(/token add root\/spare.*prod\/deploy/s);
+    expect(used).not.toContain('prod/spare');
+    expect(await type(step('quorate audit --who root'))).toContain('prod/spare');
   });
   expect(await working(had)).toEqual([]);
   expect(await openProposals()).toEqual([]);
@@ -162,6 +174,8 @@ it('A credential leaked', async () => {
 
 it('A namespace changes hands', async () => {
   await root.auth.addRole('research');
+  await root.auth.addRole('discovery', 'service read *');
+  await root.auth.addUser('gateway', { roles: ['discovery'] });
   await root.auth.addRole('old', ['config write lab', 'config secrets lab', 'service manage lab']);
   await root.auth.addUser('olga', { password: 'of olga', roles: ['old'] });
   const had = {
@@ -180,7 +194,9 @@ it('A namespace changes hands', async () => {
     expect(await type(step('quorate config namespace lab --remove --dry-run'))).toContain('config edit prod/job.json');
     await root.config.put('prod/job.json', '{}');
     await type(step('quorate config namespace lab --remove'), 'y', 'y');
-    expect(await type(step('quorate cluster compact'))).not.toContain('olga');
+    const readers = await type(step('quorate cluster compact'));
+    expect(readers).toContain('gateway');
+    expect(readers).not.toContain('olga');
   });
   await root.config.put('lab/password', 'new', { secret: true });
   expect(await working(had, 'lab/password')).toEqual([]);
