@@ -9,7 +9,8 @@ export interface Stored extends Scenario {
   readonly rate?: number;
 }
 
-type Case = readonly [string, Change['expected'], Partial<Change & Omit<Stored, 'seed'>>];
+type Expected = NonNullable<Change['expected']>;
+type Case = readonly [string, Expected | undefined, Partial<Change & Omit<Stored, 'seed'>>];
 
 const outcomes = { medianMs: 50, refusalRate: 0.02, coldMs: 0 };
 const web: Service = {
@@ -67,7 +68,7 @@ function trouble(kind: 'canary trouble' | 'outage', effect: Effect, forMs = 3_60
 
 const ending =
   (state: ReleaseState) =>
-  (suspensions?: number, why = '') => ({ state, suspensions, why });
+  (suspensions?: Expected['suspensions'], why = '') => ({ state, suspensions, why });
 const [rolledBack, promoted, paused] = [ending('TAKEN_BACK'), ending('FOR_ALL'), ending('WAITING')];
 const late = { onset: 'late', delayMs: 35_000 } as const;
 const slow = { symptom: 'slows requests', share: 0.5, factor: 20 } as const;
@@ -102,6 +103,10 @@ const flight = 'drives callers away';
 const longBursts = ordinary(10, { bursts: { forMs: 3_000, everyMs: 300_000 } });
 const shortBursts = ordinary(30, { bursts: { forMs: 1_000, everyMs: 100_000 } });
 const inBursts = harm('fails requests', { bursts: { forMs: 5_000, everyMs: 120_000 } });
+const bakeOutage: Case[2] = {
+  steps: [...plain.steps, { bake: true, forMs: 120_000 }],
+  noise: [{ kind: 'outage', service: 'web', symptom: 'fails requests', atMs: 160_000, forMs: 20_000 }],
+};
 
 /** Good releases, during which a deployment stops Eureka clients that take a while to shut down. */
 const slowShutdowns = [1, 2, 4, 10].flatMap((size) =>
@@ -130,37 +135,37 @@ const likelyCases: readonly Case[] = [
   ],
   ['a third of the requests are refused', rolledBack(2), harm('refuses requests', { share: 0.33 })],
   ['a tenth of the requests are refused', promoted(0), harm('refuses requests', { share: 0.1 })],
-  ['requests take five times as long', rolledBack(), harm('slows requests', { factor: 5 })],
+  ['requests take five times as long', rolledBack({ max: 2 }), harm('slows requests', { factor: 5 })],
   ['requests take half as long again', promoted(0), harm('slows requests', { factor: 1.5 })],
   // Noisy durations can hide a canary's recovery. The retry then uses a substitute, which takes a third suspension.
-  ['a heavy tail gets slower', rolledBack(undefined, 'slower'), { ...ordinary(3, { sigma: 1.5 }), ...fiveTimes }],
-  ['mixed routes get slower', rolledBack(undefined, 'slower'), { ...ordinary(6, { routes }), ...fiveTimes }],
-  ['a quiet service gets slower', rolledBack(undefined, 'slower'), { ...ordinary(1, { sigma: 1.4 }), ...fiveTimes }],
-  ['instances fail for 3 s now and then', promoted(), longBursts],
-  ['instances often fail for 1 s', promoted(), shortBursts],
+  ['a heavy tail gets slower', rolledBack({ max: 3 }, 'slower'), { ...ordinary(3, { sigma: 1.5 }), ...fiveTimes }],
+  ['mixed routes get slower', rolledBack({ max: 3 }, 'slower'), { ...ordinary(6, { routes }), ...fiveTimes }],
+  ['a quiet service gets slower', rolledBack({ max: 3 }, 'slower'), { ...ordinary(1, { sigma: 1.4 }), ...fiveTimes }],
+  ['instances fail for 3 s now and then', promoted({ max: 1 }), longBursts],
+  ['instances often fail for 1 s', promoted({ max: 1 }), shortBursts],
   ['long bursts on both versions cause no suspension', promoted(0), { ...longBursts, rate: 0.9 }],
   ['short bursts on both versions cause no suspension', promoted(0), { ...shortBursts, rate: 0.9 }],
   ['a change empties a cache', promoted(0), ordinary(9, cache(21_000))],
   ['a change empties a cache that fills slowly', promoted(0), ordinary(9, cache(42_000))],
   ['traffic ends during the first step', promoted(0, 'requests served'), ordinary(6, { endsAtMs: 140_000 })],
   ['traffic ends too early', paused(1, ' of 20 requests'), ordinary(0.3, { endsAtMs: 120_000 })],
-  ['a scanner visits the canary', promoted(), trouble('canary trouble', { symptom: 'is scanned', factor: 5 }, 10_000)],
+  [
+    'a scanner visits the canary',
+    promoted({ max: 1 }),
+    trouble('canary trouble', { symptom: 'is scanned', factor: 5 }, 10_000),
+  ],
   [
     'a scanner stays on the canary',
     promoted(1, 'requests served'),
     trouble('canary trouble', { symptom: 'is scanned', factor: 5 }),
   ],
   ['a hot key stays on the canary', promoted(1, 'requests served'), trouble('canary trouble', slow)],
-  [
-    'an outage hits the bake time',
-    // It is rolled back if most canaries happen to report in the same round, and retried otherwise.
-    { suspensions: 1, why: 'there was no control group to compare with' },
-    {
-      steps: [...plain.steps, { bake: true, forMs: 120_000 }],
-      noise: [{ kind: 'outage', service: 'web', symptom: 'fails requests', atMs: 160_000, forMs: 20_000 }],
-    },
-  ],
-  ['four callers move', promoted(), ordinary(6, { callers: fourCallers })],
+  ['an outage hits the bake time', { suspensions: 1, why: 'there was no control group to compare with' }, bakeOutage],
+  // The release is good, but is rolled back if most canaries happen to report in the same round. These two rates bracket
+  // the 65% that docs/reference/canary-analysis.md publishes, by at least three standard errors of the full sample.
+  ['an outage in the bake time usually rolls a good release back', rolledBack(1), { ...bakeOutage, rate: 0.5 }],
+  ['a good release sometimes survives an outage in the bake time', promoted(1), { ...bakeOutage, rate: 0.23 }],
+  ['four callers move', promoted({ max: 2 }), ordinary(6, { callers: fourCallers })],
   [
     'only the canary fails for 5 s every 2 minutes',
     rolledBack(undefined, 'failed'),

@@ -107,7 +107,7 @@ export interface Change {
   readonly expected?: {
     readonly state?: ReleaseState;
     readonly why?: string;
-    readonly suspensions?: number | undefined;
+    readonly suspensions?: number | { readonly max: number } | undefined;
   };
   readonly conditions: readonly string[];
   readonly harm?: Harm | undefined;

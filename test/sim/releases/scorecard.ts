@@ -38,7 +38,11 @@ interface Row {
   readonly maxRate?: number;
   readonly harm?: Pick<Harm, 'symptom' | 'share' | 'factor' | 'victims' | 'bursts'>;
   readonly isGood?: true;
-  /** Set if the row applies only to moving callers. It may fix their number, their pace and the service's size. */
+  /** Adds a bake time, during which all instances fail their requests for this long, for an unrelated reason. */
+  readonly bakeOutageMs?: number;
+  /** Set if the row applies to only one kind of service. */
+  readonly kind?: string;
+  /** For moving callers: fixes their number, their pace and the service's size. */
   readonly callers?: Partial<Workload['callers'] & { readonly size: number }>;
 }
 
@@ -49,7 +53,15 @@ const rows: readonly Row[] = [
     minRate: 6,
     maxRate: 6,
     isGood: true,
+    kind: 'Moving callers',
     callers: { count: 4, moveEveryMs: 180_000, size: 3 },
+  },
+  {
+    title: 'Harmless, with a 20 s outage during `--bake`',
+    minRate: 0.2,
+    isGood: true,
+    kind: 'Steady',
+    bakeOutageMs: 20_000,
   },
   { title: '30% slower', minRate: 0.2, isGood: true, harm: { symptom: 'slows requests', factor: 1.3 } },
   { title: '5 times slower', minRate: 1, harm: { symptom: 'slows requests', factor: 5 } },
@@ -66,13 +78,14 @@ const rows: readonly Row[] = [
   { title: 'Half are refused', minRate: 0.2, harm: { symptom: 'refuses requests', share: 0.5 } },
   { title: 'All are refused', minRate: 0.2, harm: { symptom: 'refuses requests' } },
   { title: 'Peers fail', minRate: 0.2, harm: { symptom: 'fails requests', victims: 'others' } },
-  { title: 'Callers are driven away', minRate: 2, callers: {}, harm: { symptom: 'drives callers away' } },
+  { title: 'Callers are driven away', minRate: 2, kind: 'Moving callers', harm: { symptom: 'drives callers away' } },
   { title: 'Crashes', minRate: 0.2, harm: { symptom: 'crashes' } },
 ];
 
 const [topRate, releaseAtMs, stepMs] = [100, 300_000, 300_000];
 
-function drawScenario(seed: number, kind: string, { minRate, maxRate = topRate, harm, callers }: Row): Scenario {
+function drawScenario(seed: number, kind: string, row: Row): Scenario {
+  const { minRate, maxRate = topRate, harm, callers, bakeOutageMs } = row;
   const dice = new Dice(seededRandom(seed));
   const medianMs = dice.between(20, 400);
   const steady = { routes: [{ medianMs, share: 1 }], sigma: dice.between(0.2, 0.7) };
@@ -100,16 +113,20 @@ function drawScenario(seed: number, kind: string, { minRate, maxRate = topRate, 
     steps: [
       { count: 1, forMs: stepMs },
       { percent: 25, forMs: stepMs },
+      ...(bakeOutageMs ? [{ bake: true as const, forMs: 2 * stepMs }] : []),
     ],
     policy: 'requireTraffic' as const,
     conditions: [],
     harm: harm && { ...harm, onset: 'at once' as const, delayMs: 0, services: ['web'] },
   };
+  // The middle of the bake time, which is still within it if the steps before it were slow.
+  const atMs = releaseAtMs + 3 * stepMs;
+  const outage = { kind: 'outage', service: 'web', symptom: 'fails requests', atMs } as const;
   const versions = 1 + (seed % 7);
   return {
     services: [service],
     changes: [change],
-    noise: [],
+    noise: bakeOutageMs ? [{ ...outage, forMs: bakeOutageMs }] : [],
     scrapeMs: 15_000,
     versions,
     seed: Math.floor(dice.random() * 2 ** 32),
@@ -137,7 +154,7 @@ export async function scorecard({ from, seeds, only, isVerbose }: ScorecardOptio
     const [cells, stops, ends]: [string[], number[], number[]] = [[], [], []];
     for (const [at, kind] of names.entries()) {
       const title = `${row.title}, ${kind}`;
-      const isSelected = only.test(title) && (!row.callers || kind === 'Moving callers');
+      const isSelected = only.test(title) && (row.kind ?? kind) === kind;
       const wrong = new Map<string, number[]>();
       for (let seed = from; seed < from + seeds && isSelected; seed++) {
         const scenario = drawScenario(seed * names.length + at, kind, row);

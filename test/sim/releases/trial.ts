@@ -131,15 +131,13 @@ export class Trial {
   private checkExpectation(): void {
     if (!this.change.expected) return;
     const { release } = this;
-    const { state, why = '', suspensions = this.suspensions.size } = this.change.expected;
+    const { size } = this.suspensions;
+    const { state, why = '', suspensions = size } = this.change.expected;
+    const isCountRight = typeof suspensions === 'number' ? size === suspensions : size <= suspensions.max;
     const hasEnded = state ? release.state === state : this.hasEnded;
     const reason = displayText(state ? release.why : (this.firstSuspendedFor ?? ''));
-    if (!hasEnded || !reason.includes(why) || suspensions !== this.suspensions.size)
-      throw this.violation(
-        'progress',
-        'an unexpected end',
-        `${release.state} after ${this.suspensions.size} suspensions`,
-      );
+    if (!hasEnded || !reason.includes(why) || !isCountRight)
+      throw this.violation('progress', 'an unexpected end', `${release.state} after ${size} suspensions`);
   }
 
   private checkFreeze(release: Release): void {
