@@ -1,4 +1,4 @@
-/** `npm run fuzz`: see docs/internals/testing-randomized.md. */
+/** `npm run fuzz`: see docs/internals/test-suites.md. */
 import { randomInt } from 'node:crypto';
 import { mkdtemp, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';

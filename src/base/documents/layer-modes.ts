@@ -1,4 +1,4 @@
-/** How a copy between namespaces treats layered documents. See docs/reference/promotion.md. */
+/** How a copy between namespaces treats layered documents. See docs/guides/promotion.md. */
 export const layerModes = ['keep', 'copy', 'flatten'] as const;
 export type LayerMode = (typeof layerModes)[number];
 

@@ -1,4 +1,7 @@
-/** Measures what the members and the programs hold, and compares the rounds. */
+/**
+ * Measures what the members and the programs hold, and compares the rounds. To find a leak, set QUORATE_PROBE_SNAPSHOTS to a
+ * directory, which then keeps the heap snapshots of each round.
+ */
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import path from 'node:path';
 import { KiB } from '../../../src/base/limits/units.js';

@@ -1,4 +1,4 @@
-/** Plays a scenario on two regions. See "The recovery model" in docs/internals/testing-randomized.md. */
+/** Plays a scenario on two regions. See "Other models" in docs/internals/test-suites.md. */
 import { unreachable } from '../../../src/base/assert.js';
 import { KNOWN_LEVEL } from '../../../src/base/levels.js';
 import { shouldList } from '../../../src/programs/region/failover-rule.js';

@@ -1,5 +1,5 @@
 /**
- * The fleet simulator: runs canary releases against simulated programs in virtual time. docs/internals/testing-randomized.md
+ * The fleet simulator: runs canary releases against simulated programs in virtual time. docs/internals/test-suites.md
  * describes what it draws and checks.
  */
 import { seededRandom } from '../../../src/base/random.js';
