@@ -479,8 +479,10 @@ export const reasons = {
    */
   CHANGE_IN_PROGRESS: Code.UNAVAILABLE,
   /**
-   * The write may have been applied, but this member did not see the result.
-   * @action Retry with the same `request_id` to get the real result.
+   * The write may have been applied, but the member or the client did not see the result.
+   * @action Retry with the same `request_id` to get the real result. The TypeScript client has already done so: read
+   * before you write again, or use `ifVersion`.
+   * @metadata from the client, `lastError`: the reason that its last attempt failed with; also `denial` if access was denied
    */
   OUTCOME_UNKNOWN: Code.UNAVAILABLE,
   /**
@@ -653,7 +655,7 @@ export const reasons = {
    */
   DEADLINE_EXCEEDED: Code.DEADLINE_EXCEEDED,
   /**
-   * Raised by the client: no endpoint responds.
+   * Raised by the client: no endpoint responds. In TypeScript and the CLI, a write was not applied.
    * @action Check the endpoints.
    */
   UNREACHABLE: Code.UNAVAILABLE,
@@ -675,7 +677,7 @@ export const reasons = {
    */
   CONNECTION_REJECTED: Code.UNAUTHENTICATED,
   /**
-   * Raised by the client: this version does not recognize the error.
+   * Raised by the client: this version does not recognize the error. A write may have been applied.
    * @action See the message.
    * @metadata `code`, and `reason` if there was one
    */
@@ -708,13 +710,28 @@ export function isProvisional(reason: Reason): boolean {
   return reason === 'PUBLICATION_STALE';
 }
 
+/** Shared by all copies of the package in a process. */
+const brand = Symbol.for('quorate.QuorateError');
+
 /**
- * An expected error that is returned to the caller of a rejected or failed request. Nothing was changed unless the
- * message says otherwise.
+ * An expected error that is returned to the caller of a rejected or failed request. A write has changed nothing, unless
+ * the reason leaves its outcome unknown (docs/reference/client-behavior.md). `instanceof` also recognizes the errors of
+ * other copies of the package.
  */
 export class QuorateError extends Error {
   override readonly name = 'QuorateError';
   readonly code: Code;
+
+  // A declared `Symbol.hasInstance` would change how TypeScript narrows subclasses.
+  static {
+    Object.defineProperty(QuorateError.prototype, brand, { value: true });
+    Object.defineProperty(QuorateError, Symbol.hasInstance, {
+      value(this: unknown, value: unknown): boolean {
+        if (this !== QuorateError) return Function.prototype[Symbol.hasInstance].call(this, value);
+        return typeof value === 'object' && value !== null && brand in value;
+      },
+    });
+  }
 
   /**
    * @param reason the stable identifier that programs branch on
@@ -725,8 +742,9 @@ export class QuorateError extends Error {
     readonly reason: Reason,
     message: string,
     readonly metadata: Readonly<Record<string, string>> = {},
+    options?: { cause?: unknown },
   ) {
-    super(message);
+    super(message, options);
     this.code = reasons[reason];
   }
 }
