@@ -20,6 +20,8 @@ export interface Failure {
   readonly retry: 'never' | 'elsewhere' | 'later' | 'once';
   /** The minimum retry delay that the member requested, in milliseconds. */
   readonly retryAfterMs?: number;
+  /** True if the request is known not to have left this process. */
+  readonly isUnsent?: boolean;
 }
 
 const errorInfoType = 'type.googleapis.com/google.rpc.ErrorInfo';
@@ -34,19 +36,24 @@ export function failureOf(failed: CallFailure, address: string): Failure {
     const { error, retryAfterMs } = rich;
     return { error, retry: retryOf(error.reason, failed.code), retryAfterMs };
   }
+  const { isUnsent } = failed;
   const text = `${address}: ${failed.details || `${failed.code} ${nameOf(failed.code)}`}`;
   switch (failed.code) {
     // A connection that is lost during a call is reported as UNAVAILABLE or CANCELLED, depending on timing.
     case Code.UNAVAILABLE:
     case Code.CANCELLED:
-      return { error: new QuorateError('UNREACHABLE', text), retry: 'elsewhere' };
+      return {
+        error: new QuorateError('UNREACHABLE', isUnsent ? `cannot connect to ${text}` : text),
+        retry: 'elsewhere',
+        isUnsent,
+      };
     case Code.RESOURCE_EXHAUSTED:
       // gRPC itself rejects oversized messages with this code and no details. Retrying does not help.
       if (/ larger /.test(failed.details))
         return { error: new QuorateError('REQUEST_TOO_LARGE', text), retry: 'never' };
       return { error: new QuorateError('OVERLOADED', text), retry: 'later', retryAfterMs: rich?.retryAfterMs };
     case Code.DEADLINE_EXCEEDED:
-      return { error: new QuorateError('DEADLINE_EXCEEDED', text), retry: 'never' };
+      return { error: new QuorateError('DEADLINE_EXCEEDED', text), retry: 'never', isUnsent };
     case Code.UNIMPLEMENTED:
       return { error: new QuorateError('UNIMPLEMENTED', text + peerPortHint(failed.details)), retry: 'never' };
     // Members may differ in their clocks, and during a rotation in the CAs that they trust.
@@ -141,29 +148,47 @@ export function isDenied({ error, retry }: Failure): boolean {
 }
 
 /** Returns true if the client's credentials or its certificate were not accepted. */
-export function isAccessError({ reason }: QuorateError): boolean {
+function isAccessError({ reason }: QuorateError): boolean {
   return isDenial(reason) || reason === 'CONNECTION_REJECTED';
 }
 
-/** Returns true if a write that failed with this retryable error may have been applied, or may still be. */
-export function mayHaveBeenApplied({ reason, message }: QuorateError): boolean {
-  // Only the transport's message reveals that the request was never sent.
-  if (reason === 'UNREACHABLE') return !/No connection established|Name resolution failed/.test(message);
-  return (
-    reason !== 'OVERLOADED' &&
-    reason !== 'CONNECTION_REJECTED' &&
-    reason !== 'MEMBER_STARTING' &&
-    reason !== 'MEMBER_DIFFERS' &&
-    reason !== 'MASTER_KEY_MISSING'
-  );
+/** The errors with which a member, or a proxy, turns a request away without looking at what it asks for. */
+const turnedAway: ReadonlySet<Reason> = new Set<Reason>([
+  'OVERLOADED',
+  'MEMBER_STARTING',
+  'MEMBER_DIFFERS',
+  'MASTER_KEY_MISSING',
+  'CHANGE_IN_PROGRESS',
+  'CONNECTION_REJECTED',
+  'UNIMPLEMENTED',
+]);
+
+/** Returns true if the attempt of a write that failed in this way may have been applied, or may still be. */
+export function mayHaveBeenApplied({ error, retry, isUnsent }: Failure): boolean {
+  if (isUnsent || turnedAway.has(error.reason)) return false;
+  return retry !== 'never' || error.reason === 'DEADLINE_EXCEEDED';
 }
 
-/** Reports OUTCOME_UNKNOWN, because a plain access error would imply that no earlier attempt was applied. */
-export function deniedInDoubt({ reason, message, metadata }: QuorateError): QuorateError {
+/**
+ * Returns the error to report for a write that may have been applied, in whole or in part: OUTCOME_UNKNOWN if the reason
+ * would imply that it was not. Other rejections stay, because members give a retry the result of the first attempt.
+ */
+export function inDoubt(error: QuorateError): QuorateError {
+  const { reason, message, metadata } = error;
+  const isLost = reason === 'UNREACHABLE' || reason === 'MEMBER_STOPPING';
+  // Membership changes have no request ID, so a retry can fail because the first attempt has succeeded.
+  const isRepeated = reason === 'MEMBER_EXISTS' || reason === 'MEMBER_NOT_FOUND';
+  if (!isLost && !isRepeated && !turnedAway.has(reason) && !isDenial(reason)) return error;
   return new QuorateError('OUTCOME_UNKNOWN', `${message}; an earlier attempt may have been applied`, {
     ...metadata,
-    denial: reason,
+    lastError: reason,
+    ...(isAccessError(error) && { denial: reason }),
   });
+}
+
+/** Returns the error of a write that needs several requests, after some of them have succeeded. */
+export function afterProgress<Thrown>(thrown: Thrown): Thrown | QuorateError {
+  return thrown instanceof QuorateError && !isAccessError(thrown) ? inDoubt(thrown) : thrown;
 }
 
 /**
@@ -178,7 +203,9 @@ export function identityChangedInDoubt(): QuorateError {
 
 /** Returns true if the cluster could not serve a request, as opposed to having rejected it. */
 export function isUnavailable(error: unknown): boolean {
-  const reason = reasonOf(error);
+  if (!(error instanceof QuorateError)) return false;
+  const { reason, metadata } = error;
+  if (reason === 'OUTCOME_UNKNOWN') return metadata.denial === undefined;
   return (
     reason === 'UNREACHABLE' || reason === 'DEADLINE_EXCEEDED' || reason === 'NO_QUORUM' || reason === 'OVERLOADED'
   );

@@ -1,6 +1,7 @@
 /** The CLI's exit codes, which scripts depend on. `quorate help exit-codes` prints them. */
-import { Code, ExitCode, FatalError, isDenial, QuorateError } from '../base/errors.js';
+import { Code, ExitCode, FatalError, isDenial, QuorateError, reasons } from '../base/errors.js';
 import { errorMessage } from '../base/thrown.js';
+import { isReason } from '../client/errors.js';
 
 export const CommandExit = {
   OK: 0,
@@ -68,7 +69,9 @@ export function exitCodeOf(error: unknown): number {
   if (isDenial(error.reason)) return CommandExit.DENIED;
   // This reason has the code INVALID_ARGUMENT, as in etcd.
   if (error.reason === 'KEY_NOT_FOUND') return CommandExit.NOT_FOUND;
-  switch (error.code) {
+  // OUTCOME_UNKNOWN keeps the exit code of the error that it replaces, unless that is a denial.
+  const { lastError = '', denial } = error.metadata;
+  switch (isReason(lastError) && !denial ? reasons[lastError] : error.code) {
     case Code.NOT_FOUND:
       return CommandExit.NOT_FOUND;
     case Code.FAILED_PRECONDITION:
@@ -101,6 +104,7 @@ const nextSteps = new Map([
     '"quorate config edit DOCUMENT" edits its own values, and "quorate config get DOCUMENT --overrides" prints them',
   ],
   ['UNREACHABLE', '"quorate up" starts a cluster in this directory; "quorate doctor" diagnoses problems'],
+  ['OUTCOME_UNKNOWN', 'check whether the change was made before you repeat it; "quorate changes" lists recent changes'],
   ['NO_QUORUM', '"quorate status" shows which members are unreachable'],
   ['CONFIG_NOT_FOUND', '"quorate config list" lists the existing documents'],
   ['VERSION_NOT_FOUND', '"quorate config history DOCUMENT" shows the versions'],

@@ -132,9 +132,9 @@ async function loginName(client: QuorateClient, { user, token, tokenFile, tls }:
   }
 }
 
-/** Extracts the underlying system error from a gRPC error message. */
+/** Extracts the underlying system error from the client's message for a failure to connect. */
 export function causeIn(message: string): string {
-  return /Last error: (?:Error: )?(.+?)(?:\. Resolution note|$)/s.exec(message)?.[1] ?? message;
+  return /cannot connect to \S+: (.+)/s.exec(message)?.[1] ?? message;
 }
 
 /** Rewrites the client's error, which names only the last member tried, to list all endpoints and say what to do. */

@@ -83,7 +83,7 @@ export interface Call {
   /**
    * - ok: `answer` is set.
    * - refused: nothing changed; see `reason`.
-   * - unknown: a read got no response, or a write may take effect at any time or never.
+   * - unknown: a write may take effect at any time or never.
    */
   readonly outcome: 'ok' | 'refused' | 'unknown';
   readonly reason?: string;

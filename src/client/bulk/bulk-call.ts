@@ -19,7 +19,7 @@ import type { Backoff } from '../connection/backoff.js';
 import type { Connection } from '../connection/connection.js';
 import type { Endpoint } from '../connection/endpoint.js';
 import type { DuplexStream } from '../connection/transport.js';
-import { deniedInDoubt, type Failure, failureOf, identityChangedInDoubt, isAccessError, isDenied } from '../errors.js';
+import { type Failure, failureOf, identityChangedInDoubt, inDoubt, isDenied } from '../errors.js';
 import { Packets } from './packets.js';
 
 /** The maximum number of packets in flight. Members retain the results of slightly more than this. */
@@ -68,7 +68,8 @@ export class BulkCall {
   private bestError: QuorateError | undefined;
   /**
    * True once an empty probe stream has passed the access check. No packets are sent before that, because an access
-   * error does not say whether earlier packets were applied.
+   * error does not say whether earlier packets were applied. A failure to connect resets it, so that packets do not
+   * count as sent while they wait for a connection.
    */
   private isAdmitted = false;
   private over = false;
@@ -205,6 +206,10 @@ export class BulkCall {
 
   private onBroken(failure: Failure): void {
     const { error, retry, retryAfterMs } = failure;
+    if (failure.isUnsent) {
+      this.packets.unsend();
+      this.isAdmitted = false;
+    }
     if (isDenied(failure) && this.login.renew(error)) this.failOver(error, !this.login.shouldFailOver);
     else if (error.reason === 'STREAM_EXPIRED') this.onExpired(error);
     else if (error.reason === 'STREAM_GAP') this.failOver(error, true);
@@ -268,7 +273,7 @@ export class BulkCall {
 
   private end(error: QuorateError): void {
     if (this.over) return;
-    const reported = isAccessError(error) && this.isInDoubt ? deniedInDoubt(error) : error;
+    const reported = this.isInDoubt ? inDoubt(error) : error;
     this.close();
     this.listener.onFailure(reported);
   }

@@ -53,6 +53,12 @@ export class Packets {
     this.sent = 0;
   }
 
+  /** Takes back the sends of the packets in flight, whose stream has never connected. */
+  unsend(): void {
+    for (const packet of this.unacknowledged.slice(0, this.sent)) packet.sends--;
+    this.sent = 0;
+  }
+
   /** Removes the packets that are acknowledged up to this sequence number. */
   settle(upTo: number): void {
     let settled = 0;

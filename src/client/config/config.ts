@@ -611,6 +611,7 @@ const procedures = {
   history: { method: configService.history, convert: versionsOf },
   forget: {
     method: configService.forget,
+    writes: true,
     convert: ({ version, header, copies, unlistedCopies }: ForgetResponse): Redacted => ({
       version,
       revision: header?.revision ?? 0,

@@ -1,6 +1,7 @@
 import { configService, type PurgeResponse } from '../../wire/proto/gen/quorate.js';
 import { flag, integer, text } from '../checks.js';
 import type { Connection } from '../connection/connection.js';
+import { afterProgress } from '../errors.js';
 import type { CallOptions } from '../options.js';
 
 /** Options for `config.purge`. */
@@ -36,7 +37,11 @@ export async function purge(connection: Connection, namespace: string, options: 
   };
   const total = { documents: 0, versions: 0 };
   for (;;) {
-    const { documents, versions, more } = await connection.unary(procedure, request, options);
+    const { documents, versions, more } = await connection
+      .unary({ ...procedure, writes: !request.dryRun }, request, options)
+      .catch((error: unknown) => {
+        throw !request.dryRun && total.documents + total.versions > 0 ? afterProgress(error) : error;
+      });
     total.documents += documents;
     total.versions += versions;
     if (!more) return total;

@@ -4,6 +4,7 @@ import { limits } from '../../base/limits.js';
 import { configService, type RemoveNamespaceResponse } from '../../wire/proto/gen/quorate.js';
 import { flag, text } from '../checks.js';
 import type { Connection } from '../connection/connection.js';
+import { afterProgress } from '../errors.js';
 import type { CallOptions } from '../options.js';
 
 /** Options for `config.removeNamespace`. */
@@ -48,8 +49,9 @@ export async function removeNamespace(
   if (request.dryRun) return contents;
   let completed = 0;
   try {
-    while ((await connection.unary(procedure, request, options)).more) completed++;
-  } catch (thrown) {
+    while ((await connection.unary({ ...procedure, writes: true }, request, options)).more) completed++;
+  } catch (error) {
+    const thrown = completed > 0 ? afterProgress(error) : error;
     throw thrown instanceof QuorateError && contents.exists
       ? withProgress(thrown, namespace, contents, completed)
       : thrown;

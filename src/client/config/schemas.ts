@@ -57,7 +57,7 @@ export class SchemaClient {
       dryRun: options?.dryRun,
       requestId: this.connection.nextRequestId(),
     };
-    return this.connection.unary(procedures.put, request, options);
+    return this.connection.unary({ ...procedures.put, writes: !request.dryRun }, request, options);
   }
 
   /** Returns a schema, or undefined if it does not exist. */

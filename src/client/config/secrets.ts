@@ -65,6 +65,6 @@ function statusOf({ keys, problems }: SecretStatusResponse): SecretsStatus {
 
 const procedures = {
   status: { method: secretService.status, convert: statusOf },
-  use: { method: secretService.useMasterKey, convert: statusOf },
+  use: { method: secretService.useMasterKey, writes: true, convert: statusOf },
   rotate: { method: secretService.rotateDataKey, convert: ({ number }: RotateDataKeyResponse) => number },
 };

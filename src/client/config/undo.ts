@@ -102,7 +102,7 @@ function send<Req extends object>(
   });
   return connection.unary(
     // A second attempt beside the first would conflict with it.
-    { method, convert, hedgeAfterMs: timeoutMs },
+    { method, convert, hedgeAfterMs: timeoutMs, writes: !flags.dryRun },
     {
       ...request,
       options: { ...flags, ifPlan, override, author, comment, commit, waitMs },

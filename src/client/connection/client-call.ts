@@ -6,18 +6,11 @@ import { limits } from '../../base/limits.js';
 import type { SentMetadata } from '../../net/grpc/call-headers.js';
 import type { Method } from '../../wire/proto/schema.js';
 import { anonymousMetadata, type Identity } from '../auth/identity.js';
-import {
-  cancelled,
-  deniedInDoubt,
-  type Failure,
-  failureOf,
-  identityChangedInDoubt,
-  isAccessError,
-  mayHaveBeenApplied,
-} from '../errors.js';
+import { cancelled, type Failure, failureOf, identityChangedInDoubt, inDoubt, mayHaveBeenApplied } from '../errors.js';
 import type { Backoff } from './backoff.js';
 import type { Endpoint } from './endpoint.js';
 import { opaque } from './opaque.js';
+import { withOperation } from './operation.js';
 import type { Ring, RpcResponse } from './ring.js';
 import type { Cancellable } from './transport.js';
 import type { WaitingCall, WaitingCalls } from './waiting.js';
@@ -29,7 +22,7 @@ export interface Procedure<Req extends object, Res extends RpcResponse, Result> 
   convert(response: Res): Result;
   /** For slow methods, how many milliseconds to wait before sending a hedged request to another member. */
   readonly hedgeAfterMs?: number;
-  /** True if the method is a write. By default, methods whose requests have a request ID are writes. */
+  /** True if the call is a write, which a dry run is not. By default, requests that have a request ID are writes. */
   readonly writes?: boolean;
   /** True for the Login RPC, which does not wait for a session and sends no credentials. */
   readonly isLogin?: boolean;
@@ -126,7 +119,7 @@ export class ClientCall<Res extends RpcResponse, Result> implements WaitingCall 
       this.attempt(preferred);
       return;
     }
-    if (now < this.hedgeAt) return;
+    if (now < this.hedgeAt || now >= this.deadline) return;
     this.ring.leave(newest.endpoint, 'timed out waiting for a response');
     const next = this.idleAfter(newest.endpoint);
     if (next) this.attempt(next);
@@ -223,17 +216,20 @@ export class ClientCall<Res extends RpcResponse, Result> implements WaitingCall 
       this.fail(error);
       return;
     }
+    const reported = this.toReport(error);
     this.end();
     try {
-      this.resolve(this.procedure.recover(error));
+      this.resolve(this.procedure.recover(reported));
     } catch (unrecovered) {
       this.reject(unrecovered);
     }
   }
 
-  private onFailure(attempt: Attempt, { error, retry, retryAfterMs }: Failure): void {
+  private onFailure(attempt: Attempt, failure: Failure): void {
+    const { error, retry, retryAfterMs } = failure;
+    this.hasLostAttempt ||= mayHaveBeenApplied(failure);
     if (error.reason === 'DEADLINE_EXCEEDED') {
-      this.timeOut();
+      this.timeOut(attempt);
       return;
     }
     const { endpoint } = attempt;
@@ -244,7 +240,6 @@ export class ClientCall<Res extends RpcResponse, Result> implements WaitingCall 
       this.onFinalError(error);
     } else {
       if (!this.bestError || !isMostInformative(this.bestError)) this.bestError = error;
-      this.hasLostAttempt ||= mayHaveBeenApplied(error);
       if (retry === 'elsewhere') this.ring.leave(endpoint, error.message);
       const next = retry === 'later' || this.triedInRound >= this.ring.size ? undefined : this.idleAfter(endpoint);
       if (next) this.attempt(next);
@@ -291,20 +286,31 @@ export class ClientCall<Res extends RpcResponse, Result> implements WaitingCall 
   /**
    * Fails the call at its deadline. Reports an earlier attempt's error, if any, because it says more than a timeout. If
    * an attempt has been pending for a quarter of the timeout, only NO_QUORUM and OUTCOME_UNKNOWN are preferred.
+   * @param ended the attempt that has reported the deadline
    */
-  private timeOut(): void {
+  private timeOut(ended?: Attempt): void {
     const { bestError } = this;
     const oldest = this.attempts[0];
     const isUnresponsive = oldest !== undefined && performance.now() - oldest.startedAt > this.timeoutMs / 4;
-    if (bestError && (!isUnresponsive || isMostInformative(bestError))) this.fail(bestError);
-    else this.fail(new QuorateError('DEADLINE_EXCEEDED', `no response within ${Math.round(this.timeoutMs)} ms`));
+    if (ended) this.remove(ended);
+    if (!bestError || (isUnresponsive && !isMostInformative(bestError)))
+      this.fail(new QuorateError('DEADLINE_EXCEEDED', `no response within ${Math.round(this.timeoutMs)} ms`));
+    // The other attempts have the same deadline, and will then report whether they were sent.
+    else if (!ended || this.hasLostAttempt || this.attempts.length === 0) this.fail(bestError);
   }
 
   private fail(error: QuorateError): void {
     if (this.done) return;
-    const reported = isAccessError(error) && this.isInDoubt ? deniedInDoubt(error) : error;
+    const reported = this.toReport(error);
     this.end();
     this.reject(reported);
+  }
+
+  private toReport(error: QuorateError): QuorateError {
+    const { request } = this;
+    const isLocal = error.reason === 'UNREACHABLE' || error.reason === 'DEADLINE_EXCEEDED';
+    const named = isLocal && request ? withOperation(error, this.procedure.method, request) : error;
+    return this.isInDoubt ? inDoubt(named) : named;
   }
 
   private end(): void {

@@ -13,13 +13,11 @@ import {
   status,
 } from '@grpc/grpc-js';
 import type { Tuning } from '../options.js';
-import { neverSent, Redialer, type RedialTuning } from './redialer.js';
+import { type CallStatus, isOutOfStreamIds, unsent, withUnsent } from './grpc-js-status.js';
+import { Redialer, type RedialTuning } from './redialer.js';
 
 /** The details of the error with which the calls on a dead connection fail. grpc-js uses the same. */
 export const connectionDropped = 'Connection dropped';
-
-/** Node's ERR_HTTP2_OUT_OF_STREAMS, of which grpc-js passes on only the message. */
-const outOfStreamIds = 'No stream ID is available';
 
 /** Needs no credentials. Any response will do, even an error. */
 export const probePath = '/grpc.health.v1.Health/Check';
@@ -62,6 +60,7 @@ export class ProbedChannel {
 
   private readonly intercept: Interceptor = (options, nextCall) => {
     const { client } = this.redialer;
+    let hasWaitedTooLong = false;
     const call = new InterceptingCall(nextCall(options), {
       start: (metadata, _listener, start) =>
         start(metadata, {
@@ -72,14 +71,18 @@ export class ProbedChannel {
           },
           onReceiveStatus: (ended, next) => {
             this.calls.delete(call);
-            const isExhausted = ended.code === status.INTERNAL && ended.details.includes(outOfStreamIds);
-            next(isExhausted ? this.onOutOfStreamIds(client, ended) : ended);
+            if (isOutOfStreamIds(ended)) next(this.onOutOfStreamIds(client, ended));
+            else next(hasWaitedTooLong ? unsent(ended, ended.details) : withUnsent(ended));
           },
         }),
     });
     this.calls.add(call);
     const { isPinned }: ChannelCallOptions = options;
-    if (!isPinned) this.redialer.limitWait(call);
+    if (!isPinned)
+      this.redialer.limitWait(() => {
+        hasWaitedTooLong = true;
+        call.cancelWithStatus(status.UNAVAILABLE, 'timed out connecting');
+      });
     if (!this.timer) this.awaitSilence(performance.now());
     return call;
   };
@@ -88,9 +91,9 @@ export class ProbedChannel {
    * grpc-js would fail every later call on this connection. A member retires it in time, but a proxy or an older member may
    * not. Returns the status with which the call is retried.
    */
-  private onOutOfStreamIds(client: Client, ended: StatusObject): StatusObject {
+  private onOutOfStreamIds(client: Client, ended: StatusObject): CallStatus {
     if (!this.isClosed && client === this.redialer.client) this.redialer.replace();
-    return { ...ended, code: status.UNAVAILABLE, details: neverSent('the connection has run out of stream IDs') };
+    return unsent(ended, 'the connection has run out of stream IDs');
   }
 
   private awaitSilence(since: number): void {

@@ -4,22 +4,19 @@
  * closing the client stops that (with dial-guard.ts). A failed client therefore fails calls at once until its backoff
  * ends, and is then replaced by an idle one.
  */
-import { type ChannelOptions, type Client, connectivityState, type InterceptingCall, status } from '@grpc/grpc-js';
+import { type ChannelOptions, type Client, connectivityState } from '@grpc/grpc-js';
 import { ExponentialDelay } from '../../base/async/backoff.js';
 import type { Tuning } from '../options.js';
 
 export type RedialTuning = Pick<Tuning, 'reconnectStartMs' | 'reconnectCapMs' | 'redialWaitMs'>;
-
-/** Starts as grpc-js's message for a call that was never sent, which errors.ts recognizes. */
-export const neverSent = (cause: string): string => `No connection established. Last error: ${cause}`;
 
 export class Redialer {
   private current: Client;
   private readonly backoff: ExponentialDelay;
   /** True from a failed attempt until the next connection. */
   private hasFailed = false;
-  /** The calls that wait for a redial, and until when they may, by performance.now(). */
-  private readonly waiting = new Set<InterceptingCall>();
+  /** Functions that fail the calls that wait for a redial, and until when those may wait, by performance.now(). */
+  private readonly waiting = new Set<() => void>();
   private waitUntil: number | undefined;
   /** Ends either the backoff or that wait. */
   private timer: NodeJS.Timeout | undefined;
@@ -44,10 +41,10 @@ export class Redialer {
    * Fails a new call if it waits long for a redial, so that it can fail over. A member that has failed before may well be
    * gone or still starting. The attempt continues, and later calls use its connection.
    */
-  limitWait(call: InterceptingCall): void {
+  limitWait(fail: () => void): void {
     if (!this.hasFailed || this.state === connectivityState.TRANSIENT_FAILURE) return;
     const now = performance.now();
-    this.waiting.add(call);
+    this.waiting.add(fail);
     this.waitUntil ??= now + this.tuning.redialWaitMs;
     this.timer ??= setTimeout(() => this.failWaiting(), Math.max(1, this.waitUntil - now)).unref();
   }
@@ -100,7 +97,7 @@ export class Redialer {
 
   private failWaiting(): void {
     this.timer = undefined;
-    for (const call of this.waiting) call.cancelWithStatus(status.UNAVAILABLE, neverSent('timed out connecting'));
+    for (const fail of this.waiting) fail();
     this.waiting.clear();
   }
 

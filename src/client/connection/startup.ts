@@ -8,6 +8,7 @@ import { clusterService, type ListMembersResponse } from '../../wire/proto/gen/q
 import { isUnavailable } from '../errors.js';
 import type { Connection } from './connection.js';
 import type { Endpoint } from './endpoint.js';
+import { withoutOperation } from './operation.js';
 import type { Cancellable } from './transport.js';
 
 /** Needs no quorum, so its header shows at once whether the member has one, and which cluster it belongs to. */
@@ -166,5 +167,5 @@ export class Startup {
 function summaryOf(error: QuorateError | undefined): string {
   if (!error || error.reason === 'DEADLINE_EXCEEDED') return timedOut;
   if (error.reason === 'NO_QUORUM') return noQuorum;
-  return error.message.includes('ECONNREFUSED') ? 'connection refused' : error.message;
+  return error.message.includes('ECONNREFUSED') ? 'connection refused' : withoutOperation(error);
 }

@@ -22,6 +22,8 @@ export interface CallEnd {
   readonly code: number;
   readonly details: string;
   readonly metadata: CallMetadata;
+  /** True if the call is known to have ended before any of it was sent. */
+  readonly isUnsent?: boolean;
 }
 
 export interface Origin {

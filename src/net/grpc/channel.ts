@@ -15,9 +15,6 @@ export interface ChannelOptions extends SessionOptions, CallLimits, Origin {
   readonly reconnectCapMs: number;
 }
 
-/** The error prefix for a call that was never sent. It copies grpc-js, and the client matches on it. */
-const notConnected = 'No connection established. Last error: ';
-
 export class Channel {
   private readonly calls = new Set<OutgoingCall>();
   /** Calls that have no stream yet, oldest first. */
@@ -68,7 +65,7 @@ export class Channel {
       const rejected = [...this.waiting];
       this.waiting.clear();
       setImmediate(() => {
-        for (const call of rejected) call.finish(localStatus(UNAVAILABLE, notConnected + failed.reason));
+        for (const call of rejected) call.finish(localStatus(UNAVAILABLE, failed.reason));
       });
       return;
     }
@@ -96,6 +93,6 @@ export class Channel {
     this.connection = undefined;
     this.failed = wasUsed ? undefined : { reason, at: performance.now(), waitMs };
     if (wasUsed) this.advance();
-    else for (const call of this.waiting) call.finish(localStatus(UNAVAILABLE, notConnected + reason));
+    else for (const call of this.waiting) call.finish(localStatus(UNAVAILABLE, reason));
   }
 }

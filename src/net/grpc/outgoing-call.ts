@@ -102,7 +102,7 @@ export class OutgoingCall {
     clearTimeout(this.timer);
     this.detach(true);
     this.onFinished(this);
-    process.nextTick(() => this.events.onEnded(end));
+    process.nextTick(() => this.events.onEnded(this.id === 0 ? { ...end, isUnsent: true } : end));
   }
 
   // ---- called by the connection ----

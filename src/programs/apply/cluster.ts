@@ -81,15 +81,15 @@ export class Cluster {
   }
 
   lock(request: wire.LockDirectoryRequestIn): Promise<wire.LockDirectoryResponse> {
-    return this.call(directoryService.lock, request);
+    return this.call(directoryService.lock, request, { writes: true });
   }
 
   async unlock(request: wire.UnlockDirectoryRequestIn): Promise<void> {
-    await this.call(directoryService.unlock, request);
+    await this.call(directoryService.unlock, request, { writes: true });
   }
 
   async update(request: wire.UpdateDirectoryRequestIn): Promise<void> {
-    await this.call(directoryService.update, request);
+    await this.call(directoryService.update, request, { writes: true });
   }
 
   async dryRun(request: wire.DirectoryDryRunRequestIn): Promise<void> {
@@ -120,9 +120,10 @@ export class Cluster {
   private async call<Req extends object, Res extends wire.UpdateDirectoryResponse>(
     method: Procedure<Req, Res, Res>['method'],
     request: Req,
+    { writes }: { readonly writes?: true } = {},
   ): Promise<Res> {
     try {
-      return await this.session.connection.unary({ method, convert: (response: Res) => response }, request);
+      return await this.session.connection.unary({ method, writes, convert: (response: Res) => response }, request);
     } catch (error) {
       if (reasonOf(error) !== 'UNIMPLEMENTED') throw error;
       throw new QuorateError('LEVEL_NOT_KNOWN', 'this command needs version 0.4.0: upgrade all members');

@@ -182,8 +182,7 @@ export class EtcdServer {
   }
 
   private unreachable(error: unknown): CommandError {
-    const { message } = toError(error);
-    const [, cause = message] = /Last error: (.+)/.exec(message) ?? [];
+    const cause = toError(error).message;
     return new CommandError(
       `${this.role} does not respond at ${this.endpoints.join(', ')} (${cause})`,
       CommandExit.UNAVAILABLE,

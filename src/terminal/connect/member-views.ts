@@ -2,6 +2,7 @@
 
 import { isDenial, type QuorateError } from '../../base/errors.js';
 import type { Connection } from '../../client/connection/connection.js';
+import { withoutOperation } from '../../client/connection/operation.js';
 import type { ClusterMember, MemberStatus } from '../../client/index.js';
 import { QuorateClient } from '../../client/quorate-client.js';
 import type { Servers } from '../call.js';
@@ -101,7 +102,14 @@ export async function queryMembers(servers: Servers, timeoutMs: number, hash: bo
 async function failedView(address: string, error: QuorateError, probe: PortProbe): Promise<MemberView> {
   const isLate = error.reason === 'OVERLOADED' || (isTimeout(error) && (await probe.accepts));
   const denial = isDenial(error.reason) ? error : undefined;
-  return { address, name: undefined, status: undefined, failure: error.message, denial, ...(isLate && { isLate }) };
+  return {
+    address,
+    name: undefined,
+    status: undefined,
+    failure: withoutOperation(error),
+    denial,
+    ...(isLate && { isLate }),
+  };
 }
 
 /** With a long deadline, the timeout for connecting comes first. */

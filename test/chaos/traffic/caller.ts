@@ -1,19 +1,9 @@
 /** Sends requests through the real client and records their outcomes. */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Random } from '../../../src/base/random.js';
-import { type QuorateClient, QuorateError, type Reason } from '../../../src/client/index.js';
+import { type QuorateClient, QuorateError } from '../../../src/client/index.js';
 import type { Answer, Call, Recorder, Request } from '../history.js';
-
-/** Rejections that prove that nothing changed. After any other error, the outcome is unknown. */
-const final: ReadonlySet<Reason> = new Set<Reason>([
-  'VERSION_MISMATCH',
-  'CONFIG_NOT_FOUND',
-  'VERSION_NOT_FOUND',
-  'INSTANCE_NOT_FOUND',
-  'LEASE_MISMATCH',
-  'REVISION_COMPACTED',
-  'TRANSFER_FAILED',
-]);
+import { outcomeOf } from '../outcomes.js';
 
 export interface TrafficOptions {
   readonly recorder: Recorder;
@@ -55,7 +45,7 @@ export class Caller {
       return found;
     } catch (error) {
       if (!(error instanceof QuorateError)) throw error;
-      done({ outcome: final.has(error.reason) ? 'refused' : 'unknown', reason: error.reason });
+      done({ outcome: outcomeOf(error.reason), reason: error.reason });
       return undefined;
     }
   }

@@ -51,10 +51,7 @@ function writeOf(call: Call, change: Change, i: number, revisionLog: RevisionLog
   const version = call.answer?.versions?.[i];
   if (call.outcome === 'ok' && version !== undefined)
     return { input, output: { kind: 'written', version }, call: call.begin, return: call.end };
-  if (call.outcome === 'refused') {
-    const kind = call.reason === 'CONFIG_NOT_FOUND' ? 'absent' : 'mismatch';
-    return { input, output: { kind }, call: call.begin, return: call.end };
-  }
+  if (call.outcome === 'refused') return rejectionOf(call, input);
   if (value === undefined) return { input, output: undefined, call: call.begin, return: call.end };
   return seenLater(call, change.key, value, input, revisionLog);
 }
@@ -71,8 +68,14 @@ function rollbackOf(call: Call, request: Rollback, revisionLog: RevisionLog): Do
   const version = call.answer?.versions?.[0];
   if (call.outcome === 'ok' && version !== undefined)
     return { input, output: { kind: 'written', version }, call: call.begin, return: call.end };
-  if (call.outcome === 'refused') return { input, output: { kind: 'mismatch' }, call: call.begin, return: call.end };
+  if (call.outcome === 'refused') return rejectionOf(call, input);
   return seenLater(call, key, mark, input, revisionLog);
+}
+
+/** Other errors, such as UNREACHABLE, say nothing about the document. writes.ts checks that they changed nothing. */
+function rejectionOf({ reason, begin, end }: Call, input: DocumentOperation['input']): DocumentOperation | undefined {
+  if (reason !== 'CONFIG_NOT_FOUND' && reason !== 'VERSION_MISMATCH') return undefined;
+  return { input, output: { kind: reason === 'CONFIG_NOT_FOUND' ? 'absent' : 'mismatch' }, call: begin, return: end };
 }
 
 /** If an unacknowledged write's version exists, the write took effect at some time after its call. */

@@ -108,7 +108,7 @@ export function sampleHistory(): History {
       },
       {
         ...call(52, { kind: 'put', key: 'k2', value: 'never' }, {}),
-        outcome: 'unknown',
+        outcome: 'refused',
         reason: 'UNREACHABLE',
         answer: undefined,
       },

@@ -114,7 +114,7 @@ describe('with grpc-js, a server that has failed and is now silent', () => {
   it('delays calls only briefly, and is used once it responds', async () => {
     const { transport, member } = await silent();
     const failure = await failsWithin(redialWaitMs, transport);
-    expect(failure && mayHaveBeenApplied(failureOf(failure, '').error)).toBe(false);
+    expect(failure && mayHaveBeenApplied(failureOf(failure, ''))).toBe(false);
     await failsWithin(20, transport);
     member.start();
     expect(await call(transport)).toEqual(hello);

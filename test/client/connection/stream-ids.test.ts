@@ -56,11 +56,11 @@ it('reconnects if the server never retires the connection, and reports the call 
   await call(transport);
   leaveStreams(sessions()[0], 1);
   await call(transport);
-  const { error, retry } = await call(transport).then(
+  const failed = await call(transport).then(
     () => expect.unreachable(),
     (failure: CallFailure) => failureOf(failure, address),
   );
-  expect([retry, mayHaveBeenApplied(error)]).toEqual(['elsewhere', false]);
+  expect([failed.retry, mayHaveBeenApplied(failed)]).toEqual(['elsewhere', false]);
   expect(await call(transport)).toEqual(hello);
   expect(sessions()).toHaveLength(2);
 });

@@ -99,14 +99,26 @@ describe.each(transports)('%s', (_name, openTransport) => {
   });
 
   it('distinguishes an unsent call from a lost one, and connects to a server that starts later', async () => {
-    const inDoubt = async (transport: Transport) =>
-      mayHaveBeenApplied(failureOf(await failing(call(transport)), '').error);
+    const inDoubt = async (transport: Transport) => mayHaveBeenApplied(failureOf(await failing(call(transport)), ''));
     const [port] = await freePorts(1);
     const transport = open(`127.0.0.1:${port}`);
     expect([await inDoubt(transport), await inDoubt(transport)]).toEqual([false, false]);
     await serve(echo, undefined, port);
     await until('it connects', () => call(transport).catch(() => undefined));
     expect(await inDoubt(open(await serve((stream) => stream.session?.destroy())))).toBe(true);
+  });
+
+  it('reports whether a call was sent before its deadline', async () => {
+    const unready = createServer().removeAllListeners('connection');
+    unready.on('connection', (socket) => socket.on('error', () => {}).resume());
+    const unsent = await failing(call(open(await serve(echo, unready)), hello, 20));
+    const transport = open(await serve((stream, headers) => stream.id === 1 && echo(stream, headers)));
+    await call(transport);
+    const sent = await failing(call(transport, hello, 200));
+    expect([unsent, sent].map(({ code, isUnsent = false }) => [code, isUnsent])).toEqual([
+      [Code.DEADLINE_EXCEEDED, true],
+      [Code.DEADLINE_EXCEEDED, false],
+    ]);
   });
 
   it('times out a server that stops responding', async () => {
