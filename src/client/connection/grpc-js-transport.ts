@@ -12,6 +12,7 @@ import { limits } from '../../base/limits.js';
 import type { SentMetadata } from '../../net/grpc/call-headers.js';
 import type { Tuning } from '../options.js';
 import { DialGuard } from './dial-guard.js';
+import { type Target, targetOf } from './grpc-js-resolver.js';
 import { opaque } from './opaque.js';
 import { type ChannelCallOptions, connectionDropped, ProbedChannel } from './probed-channel.js';
 import { hostOf, type LoadedTls, loadTls, pem, type TlsOptions } from './tls.js';
@@ -31,10 +32,11 @@ const dropped = new WeakSet<Buffer>();
 /** Only the keepalive of grpc-js can destroy a socket, so it remains as a rare backstop. */
 const backstopPingMs = 60_000;
 
-function openChannel(address: string, tls: TlsOptions | undefined, tuning: Tuning): ProbedChannel {
+function openChannel(address: string, target: Target, tls: TlsOptions | undefined, tuning: Tuning): ProbedChannel {
   let security = secureChannel(address, tls);
   const haveCredentialsChanged = () => loadTls(tls) !== security.loaded;
   const options: ChannelOptions = {
+    ...target.options,
     'grpc.enable_channelz': 0,
     'grpc.enable_http_proxy': 0,
     // The client does its own retries, which can fail over to other members.
@@ -48,17 +50,18 @@ function openChannel(address: string, tls: TlsOptions | undefined, tuning: Tunin
   const open = (more: ClientOptions) => {
     // Every redial opens a client, which need not parse the same certificates again.
     if (haveCredentialsChanged()) security = secureChannel(address, tls);
-    return new Client(address, new DialGuard(security.credentials), { ...options, ...security.options, ...more });
+    return new Client(target.uri, new DialGuard(security.credentials), { ...options, ...security.options, ...more });
   };
   return new ProbedChannel(open, tuning, tls && haveCredentialsChanged);
 }
 
 export const grpcJsTransport: OpenTransport = (address, tls, tuning) => {
-  const channel = openChannel(address, tls, tuning);
+  const target = targetOf(address);
+  const channel = openChannel(address, target, tls, tuning);
   let slowLinkChannel: ProbedChannel | undefined;
   const clientFor = (request: Buffer): Client => {
     if (!dropped.has(request)) return channel.client;
-    slowLinkChannel ??= openChannel(address, tls, { ...tuning, pingTimeoutMs: slowLinkPingTimeoutMs });
+    slowLinkChannel ??= openChannel(address, target, tls, { ...tuning, pingTimeoutMs: slowLinkPingTimeoutMs });
     return slowLinkChannel.client;
   };
   return {

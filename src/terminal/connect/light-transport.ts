@@ -2,9 +2,12 @@
  * The CLI uses the members' HTTP/2 implementation instead of grpc-js (see client/connection/transport.ts for why).
  * Like the client library, it ignores proxy environment variables.
  */
-import { connect, isIP, type Socket } from 'node:net';
+import dns, { type LookupAddress } from 'node:dns';
+import { connect, isIP, type LookupFunction, type Socket } from 'node:net';
 import { connect as connectTls, type SecureContext } from 'node:tls';
+import { promisify } from 'node:util';
 import { limits } from '../../base/limits.js';
+import { LastAddresses } from '../../client/connection/last-addresses.js';
 import { hostOf, secureContext, type TlsOptions } from '../../client/connection/tls.js';
 import type { OpenTransport } from '../../client/connection/transport.js';
 import type { Tuning } from '../../client/options.js';
@@ -24,10 +27,11 @@ export function openChannel(
 ): Channel {
   // Fail now if the options are invalid.
   secureContext(tls);
+  const lookup = lookupWithFallback();
   return new Channel({
     authority: address,
     isEncrypted: tls !== undefined,
-    dial: () => dial(address, secureContext(tls)),
+    dial: () => dial(address, secureContext(tls), lookup),
     messageBytes,
     windowBytes: limits.clientWindowBytes,
     connectMs,
@@ -56,12 +60,25 @@ export const lightTransport: OpenTransport = (address, tls, tuning) => {
   };
 };
 
+/** Returns the `lookup` option for the connections to one host. */
+function lookupWithFallback(): LookupFunction {
+  const addresses = new LastAddresses<LookupAddress[]>();
+  return (host, options, done) =>
+    addresses
+      .resolve(() => promisify(dns.lookup)(host, { ...options, all: true }))
+      .then(
+        (found) => (options.all ? done(null, found) : done(null, found[0]?.address ?? '', found[0]?.family)),
+        (error: Error) => done(error, []),
+      );
+}
+
 /** Node's default of 250 ms per resolved address is too short for intercontinental links. */
 const attemptTimeoutMs = 1_000;
 
-export function dial(address: string, context: SecureContext | undefined): Socket {
+export function dial(address: string, context: SecureContext | undefined, lookup?: LookupFunction): Socket {
   const host = hostOf(address);
-  const target = { host, port: Number(address.split(':').at(-1)), autoSelectFamilyAttemptTimeout: attemptTimeoutMs };
+  const port = Number(address.split(':').at(-1));
+  const target = { host, port, lookup, autoSelectFamilyAttemptTimeout: attemptTimeoutMs };
   if (!context) return connect(target);
   // SNI must not be an IP address (RFC 6066 §3). The certificate is still verified against the address.
   const servername = isIP(host) === 0 ? host : undefined;

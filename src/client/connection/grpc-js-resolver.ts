@@ -1,0 +1,74 @@
+/**
+ * Resolves a member's host name for grpc-js. Every redial opens a new client (redialer.ts), whose own DNS resolver would
+ * know nothing of earlier lookups.
+ */
+import { isIP } from 'node:net';
+import { type ChannelOptions, experimental, type StatusObject } from '@grpc/grpc-js';
+import { LastAddresses } from './last-addresses.js';
+import { hostOf } from './tls.js';
+
+type Endpoints = experimental.Endpoint[];
+
+const scheme = 'quorate-member';
+const addressesOption = 'quorate.last_addresses';
+/** As in grpc-js. Without a limit, a failed connection and the lookup that it asks for would trigger each other. */
+const minLookupIntervalMs = 30_000;
+
+export interface Target {
+  readonly uri: string;
+  readonly options: ChannelOptions;
+}
+
+/** Returns the target for all clients of one "host:port". */
+export function targetOf(address: string): Target {
+  if (isIP(hostOf(address)) !== 0) return { uri: address, options: {} };
+  experimental.registerResolver(scheme, MemberResolver);
+  return { uri: `${scheme}:${address}`, options: { [addressesOption]: new LastAddresses<Endpoints>() } };
+}
+
+class MemberResolver implements experimental.Resolver {
+  /** Results of earlier lookups are ignored. */
+  private lookup: { readonly startedAt: number } | undefined;
+
+  constructor(
+    private readonly target: experimental.GrpcUri,
+    private readonly listener: experimental.ResolverListener,
+    private readonly options: ChannelOptions,
+  ) {}
+
+  static getDefaultAuthority({ path }: experimental.GrpcUri): string {
+    return path;
+  }
+
+  updateResolution(): void {
+    const lookup = { startedAt: performance.now() };
+    if (this.lookup && lookup.startedAt - this.lookup.startedAt < minLookupIntervalMs) return;
+    this.lookup = lookup;
+    const report = (result: experimental.StatusOr<Endpoints>): void => {
+      if (this.lookup === lookup) this.listener(result, {}, null, '');
+    };
+    const onResolved = (endpoints: Endpoints) => report(experimental.statusOrFromValue(endpoints));
+    const addresses: LastAddresses<Endpoints> = this.options[addressesOption];
+    addresses
+      .resolve(() => this.lookUp(), onResolved)
+      .then(onResolved, (error: StatusObject) => report(experimental.statusOrFromError(error)));
+  }
+
+  destroy(): void {
+    this.lookup = undefined;
+  }
+
+  /** Uses the DNS resolver of grpc-js once, so that its settings apply. */
+  private lookUp(): Promise<Endpoints> {
+    return new Promise((resolve, reject) => {
+      const onResult: experimental.ResolverListener = (result) => {
+        resolver.destroy();
+        if (result.ok) resolve(result.value);
+        else reject(result.error);
+        return true;
+      };
+      const resolver = experimental.createResolver({ scheme: 'dns', path: this.target.path }, onResult, this.options);
+      resolver.updateResolution();
+    });
+  }
+}
