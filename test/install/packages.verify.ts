@@ -44,8 +44,8 @@ async function expectExampleToRun(project: string, name: string, cluster: Instal
   expect(await runOrThrow([process.execPath, 'example.mjs'], { cwd: project })).toBe('hello\njoined: s1\n');
 }
 
-async function compile(project: string, file: string): Promise<void> {
-  const tsc = [process.execPath, path.join(root, 'node_modules/typescript/bin/tsc'), file, '--strict'];
+async function compile(project: string, file: string, ...flags: string[]): Promise<void> {
+  const tsc = [process.execPath, path.join(root, 'node_modules/typescript/bin/tsc'), file, '--strict', ...flags];
   await runOrThrow([...tsc, '--module', 'nodenext', '--target', 'es2023', '--types', 'node'], { cwd: project });
 }
 
@@ -111,10 +111,12 @@ async function expectServerToWork(cluster: InstalledCluster): Promise<void> {
   await cluster.quorate('certs', 'ca');
 }
 
-async function expectTestingGuideToRun(project: string): Promise<void> {
-  writeFileSync(path.join(project, 'guide.ts'), new Page('docs/guides/testing.md').blocks('ts').join('\n'));
-  await compile(project, 'guide.ts');
-  expect(await runOrThrow([process.execPath, 'guide.js'], { cwd: project })).toBe('false\nhello\n');
+async function expectTestingGuideToRun(user: User): Promise<void> {
+  const { project } = user;
+  await user.run('npm install --save-dev vitest@4');
+  writeFileSync(path.join(project, 'guide.test.ts'), new Page('docs/guides/testing.md').blocks('ts').join('\n'));
+  await compile(project, 'guide.test.ts', '--skipLibCheck', '--noEmit');
+  await runOrThrow([process.execPath, 'node_modules/vitest/vitest.mjs', 'run', 'guide.test.ts'], { cwd: project });
 }
 
 /** As under npx, tsx is not installed in the project. */
@@ -140,7 +142,7 @@ for (const source of ['A tarball', 'A git URL'] as const) {
     await expectJestToPass(user, 'quorate', cluster);
     await expectServerToWork(cluster);
     await cluster.stop();
-    await expectTestingGuideToRun(project);
+    await expectTestingGuideToRun(user);
     if (source === 'A tarball') await expectDemosToRun(project);
   });
 
