@@ -18,6 +18,7 @@ const target = path.join(dist, name);
 const dependencies = ['@grpc/grpc-js', 'protobufjs'];
 // `quorate/testing` needs the server.
 const { './testing': _, ...exports } = manifest.exports;
+const { testing: __, ...subpathTypes } = manifest.typesVersions['*'];
 const entryPoints = Object.values(exports);
 
 const readme = `# ${name}
@@ -69,7 +70,7 @@ for (const file of withImports(entryPoints.map(({ types }) => path.posix.relativ
   write(`dist/${file}`, readFileSync(path.join(dist, file), 'utf8').replace("'@grpc/proto-loader'", "'protobufjs'"));
 }
 
-const { version, license, type, engines } = manifest;
+const { version, license, type, engines, main, types } = manifest;
 const clientManifest = {
   name,
   version,
@@ -78,6 +79,9 @@ const clientManifest = {
   type,
   engines,
   exports,
+  main,
+  types,
+  typesVersions: { '*': subpathTypes },
   dependencies: Object.fromEntries(dependencies.map((each) => [each, manifest.dependencies[each]])),
 };
 write('package.json', `${JSON.stringify(clientManifest, undefined, 2)}\n`);

@@ -24,6 +24,19 @@ export async function writeCommonJs(dist, files) {
   writeFileSync(path.join(outdir, 'package.json'), '{ "type": "commonjs" }\n');
 }
 
+/**
+ * Declares the CommonJS entry points by re-exporting the ES modules' declarations. With a second copy, classes that have
+ * private members would be different types in a project's CommonJS and ES module files.
+ * @param entries values of `exports` in package.json
+ */
+export function writeCommonJsTypes(dist, entries) {
+  for (const { require, types } of entries) {
+    const original = path.posix.relative(path.posix.dirname(require.types), types).replace(/\.d\.ts$/, '.js');
+    const text = `// @ts-ignore TS1479: this takes only declarations from an ES module.\nexport * from '${original}';\n`;
+    writeFileSync(path.join(dist, '..', require.types), text);
+  }
+}
+
 /** Keeps `import.meta.url` pointing at the ES module, because the package's files are located relative to it. */
 function originalUrls(dist) {
   return {

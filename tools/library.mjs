@@ -2,7 +2,7 @@
 import { rmSync } from 'node:fs';
 import path from 'node:path';
 import { build } from 'esbuild';
-import { writeCommonJs } from './commonjs.mjs';
+import { writeCommonJs, writeCommonJsTypes } from './commonjs.mjs';
 import { root } from './project.mjs';
 
 /** This module must run before any dependency, and inspects `require`, which bundling would replace. */
@@ -44,5 +44,6 @@ export async function bundleLibrary(dist, entries, { external, plugins = [] }) {
   await build({ entryPoints: [path.join(root, 'dist/client', prelude)], outdir, logLevel: 'warning' });
   const files = [prelude, ...Object.keys(metafile.outputs)].map((file) => `lib/${path.basename(file)}`);
   await writeCommonJs(dist, files);
+  writeCommonJsTypes(dist, entries);
   return Object.keys(metafile.inputs);
 }

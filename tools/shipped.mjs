@@ -34,7 +34,9 @@ function libraryModules() {
 
 /** Returns the published files, relative to `dist`. */
 export function shippedFiles() {
-  const declarations = Object.values(manifest.exports).map(({ types }) => path.posix.relative('dist', types));
+  const declarations = Object.values(manifest.exports)
+    .flatMap((entry) => [entry.types, entry.require.types])
+    .map((file) => path.posix.relative('dist', file));
   const programs = ['bin/quorate.cjs', 'bin/reading-thread.js', 'bin/content-thread.js', 'testing/reaper.js'];
   return [
     ...withImports([...declarations, ...programs]),

@@ -2,13 +2,17 @@
  * The protobuf reader behind the generated and the hand-written codecs. Unlike protobufjs's own reader, it rejects
  * truncated input.
  */
+import type * as light from 'protobufjs/light.js';
 import protobuf from 'protobufjs/light.js';
 import { QuorateError } from '../../base/errors.js';
 import { errorMessage } from '../../base/thrown.js';
 import { DecodeError } from './decode-error.js';
 
+// The published declarations must have no default import, which a project without esModuleInterop rejects.
+const BufferReader: typeof light.BufferReader = protobuf.BufferReader;
+
 /** Reads 64-bit integers as numbers, and rejects those that a number cannot hold. */
-export class Reader extends protobuf.BufferReader {
+export class Reader extends BufferReader {
   /**
    * A fast path for one-byte varints, such as tags and most lengths. protobufjs's method is too long for V8 to inline.
    */

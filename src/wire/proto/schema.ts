@@ -4,6 +4,8 @@
  * conversion.
  */
 
+// Exported signatures use `light`, because a project without esModuleInterop rejects a default import in declarations.
+import type * as light from 'protobufjs/light.js';
 import protobuf from 'protobufjs/light.js';
 import { asBuffer } from '../../base/bytes.js';
 import { tooManyElements } from '../../base/quotas/limit-errors.js';
@@ -55,7 +57,7 @@ interface Definition {
 
 export interface SchemaOptions {
   readonly definitions: Definitions;
-  readonly reader: new (bytes: Buffer) => protobuf.Reader;
+  readonly reader: new (bytes: Buffer) => light.Reader;
   /** The value of an absent 64-bit field in a decoded message. */
   readonly zero: number | string;
 }
@@ -67,7 +69,7 @@ export class Schema {
 
   constructor(private readonly options: SchemaOptions) {}
 
-  type(name: string): protobuf.Type {
+  type(name: string): light.Type {
     const added = this.define(name);
     if (added.length > 0) this.root.resolveAll();
     this.prepare(added);
