@@ -267,7 +267,10 @@ export const since = {
   namespaceHandover: 22,
   /** Every member names its history in the peer handshake, so a peer that cannot is rejected. */
   oneHistory: 23,
-  /** Releases and proposals in memory are derived from their stored bytes, so a restart does not change later writes. */
+  /**
+   * Open releases are parsed from their records, so a restart does not change the order of the fields in later ones.
+   * The entry that sets the level also discards what earlier entries have left in memory.
+   */
   derivedFromStored: 23,
   /** An instance whose IPv6 address is in brackets has a znode. */
   bracketedAddresses: 23,

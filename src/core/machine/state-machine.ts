@@ -161,7 +161,7 @@ export class StateMachine {
       compaction: this.compaction,
       documents,
       removedVersions,
-      releases: new ReleaseTable(this.keys, documents),
+      releases: new ReleaseTable(this.keys, documents, () => this.parts.level),
       proposals,
       auth: this.auth,
       quotas: new QuotaTable(this.journal, this.auth, this.keys.usage, leases, proposals),
@@ -347,6 +347,7 @@ export class StateMachine {
     this.deduplication.finishLoad();
     this.znodes.finishLoad();
     this.parts.documents.finishLoad();
+    this.parts.releases.finishLoad();
     this.bulk.finishLoad();
     this.parts.services.finishLoad();
     this.parts.webhooks.finishLoad();
@@ -431,6 +432,7 @@ export class StateMachine {
     this.parts.level = level;
     Object.assign(this.parts.bounds, this.boundsAt(level));
     this.parts.instances.forget();
+    if (level >= since.derivedFromStored) this.parts.releases.reparseOpen();
     if (level >= since.evacuationFallback) this.parts.services.onLevelRaised();
   }
 

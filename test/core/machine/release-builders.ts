@@ -6,7 +6,7 @@ import type { ReleaseBeginCommand } from '../../../src/core/machine/commands/rel
 import type { ReleaseJudgeCommand } from '../../../src/core/machine/commands/release-judge.js';
 import type { ReleaseMoveCommand } from '../../../src/core/machine/commands/release-move.js';
 import type { ConfigChange } from '../../../src/core/model/publication.js';
-import type { Counts } from '../../../src/core/model/releases/analysis.js';
+import type { Action, Counts, Decision } from '../../../src/core/model/releases/analysis.js';
 import type { Evidence } from '../../../src/core/model/releases/legacy-analysis.js';
 import type { Release, Step } from '../../../src/core/model/releases/release.js';
 import type { ReleasePlan } from '../../../src/core/model/releases/rollout.js';
@@ -55,6 +55,12 @@ export function evidence(chosen: Partial<Counts> = {}, rest: Partial<Counts> = {
   const none = { failing: 0, unchecked: 0, refused: 0, calls: 0, errors: 0 };
   const counts = { chosen: { ...none, consumers: 1, ...chosen }, rest: { ...none, consumers: 3, ...rest } };
   return { ...counts, failure: 'NOT_SERVING', refusal: 'too small', doubt, leastMs: 0 };
+}
+
+/** Builds an analysis result that asks for the action. */
+export function decision(action: Action | undefined, verdict: Decision['verdict'] = 'BAD'): Decision {
+  const { chosen, rest } = evidence();
+  return { verdict, why: 'errors', chosen, rest, canaries: [], values: [], leastMs: 0, action };
 }
 
 export class ReleaseDriver extends Driver {

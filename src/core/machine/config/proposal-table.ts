@@ -175,8 +175,7 @@ export class ProposalTable {
   write(proposal: Proposal): void {
     const { keys } = this;
     const record = { ...proposal, why: storedAt(this.level(), proposal.why) };
-    keys.put(proposalKey(proposal), Buffer.from(JSON.stringify(record)), NO_LEASE);
-    this.track(proposal, keys.revision + 1);
+    this.load(keys.put(proposalKey(proposal), Buffer.from(JSON.stringify(record)), NO_LEASE));
     if (isUnpublished(proposal)) return;
     // Try every possible content key, because the proposal may have had more changes before its layers were merged
     // again.
@@ -198,7 +197,7 @@ export class ProposalTable {
     this.keys.put(contentKey(proposal, position), contentRecord(content), NO_LEASE);
   }
 
-  /** Rebuilds the proposal index from a snapshot. Called for every key version, in revision order. */
+  /** Derives the index from a stored record. A snapshot passes every key version, in revision order. */
   load(version: KeyVersion): void {
     const id = proposalIdOf(version.key);
     if (id === undefined) return;

@@ -63,14 +63,14 @@ export class KeySpace {
   }
 
   /**
-   * Sets the key in the open revision. The lease must exist.
+   * Sets the key in the open revision, and returns the new version. The lease must exist.
    * @param versionFloor the key's new version is above this number
    */
-  put(key: Key, value: Uint8Array, lease: LeaseId, versionFloor = 0): void {
+  put(key: Key, value: Uint8Array, lease: LeaseId, versionFloor = 0): KeyVersion {
     const entry = this.index.get(key);
     const before = entry?.live ? entry : undefined;
     const modRevision = revisionOf(this.revision + 1);
-    this.change(entry, {
+    const current = {
       key,
       value,
       createRevision: before?.createRevision ?? modRevision,
@@ -79,7 +79,9 @@ export class KeySpace {
       version: Math.max(before?.version ?? 0, versionFloor) + 1,
       lease,
       deleted: false,
-    });
+    };
+    this.change(entry, current);
+    return current;
   }
 
   /** Deletes a live key in the open revision. */

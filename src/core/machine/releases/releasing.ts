@@ -80,7 +80,7 @@ export function beginRelease(
     movedBy: label.author,
     byGuard: false,
     why: '',
-    // It precedes the fields that can be undefined, which a member that has loaded the record would add after it.
+    // At level 22, it must precede the fields that can be undefined, which a restarted member would add after it.
     ...(madeBy && { madeBy }),
     user: label.user,
     commit: label.commit,

@@ -3,8 +3,9 @@
 import { decodeJson } from '../../../base/bytes.js';
 import { RecentMap } from '../../../base/collections/recent-map.js';
 import { type Key, NO_LEASE, type Revision, revision as revisionOf } from '../../../base/ids.js';
+import { since } from '../../../base/levels.js';
 import { prefixRange } from '../../../base/ranges.js';
-import { type ConfigVersion, historyKey, parseHistoryRecord } from '../../model/config-keys.js';
+import { type ConfigVersion, historyKey, parseHistoryKey, parseHistoryRecord } from '../../model/config-keys.js';
 import type { KeyVersion } from '../../model/key-version.js';
 import { withoutQuote } from '../../model/messages/message.js';
 import { type AnalysisResult, analysisResultKey } from '../../model/releases/analysis.js';
@@ -48,7 +49,10 @@ export class ReleaseTable {
   private readonly timed = new Set<number>();
   /** Versions that canary analysis has rolled back, ascending. Keyed by `{namespace}/{key}`. */
   private readonly rejected = new Map<string, readonly number[]>();
-  /** The last revision that changed a release, by namespace. */
+  /**
+   * The last revision that changed a release, by namespace. A restart forgets the releases that were deleted and
+   * compacted, so members can differ in it, and it only skips searches that would find nothing.
+   */
   private readonly written = new Map<string, number>();
   private readonly parsed = new RecentMap<string, Release>(maxCachedReleases);
   private readonly results = new RecentMap<string, AnalysisResult>(maxCachedResults);
@@ -56,6 +60,7 @@ export class ReleaseTable {
   constructor(
     private readonly keys: KeySpace,
     private readonly documents: DocumentVersions,
+    private readonly level: () => number,
   ) {}
 
   get isUnused(): boolean {
@@ -137,7 +142,7 @@ export class ReleaseTable {
 
   /** Returns the retained versions that canary analysis has rolled back, ascending. */
   rejectedVersions(namespace: string, key: string): readonly number[] {
-    return this.rejected.get(`${namespace}/${key}`)?.filter((version) => this.isKept(namespace, key, version)) ?? [];
+    return this.rejected.get(`${namespace}/${key}`) ?? [];
   }
 
   /** Returns the open release that contains the document, if any. */
@@ -173,8 +178,10 @@ export class ReleaseTable {
 
   /** Writes the release in the open revision. Call this after writing its history records. */
   write(release: Release): void {
-    this.keys.put(releaseKey(release.namespace, release.id), releaseRecord(release), NO_LEASE);
-    this.track(release);
+    const version = this.keys.put(releaseKey(release.namespace, release.id), releaseRecord(release), NO_LEASE);
+    // Lower levels keep the object itself, in which an undefined field reserves its place in later records.
+    if (this.level() >= since.derivedFromStored) this.load(version);
+    else this.track(release);
   }
 
   /** Erases outside error text from a release that has ended, in the open revision. That is no transition. */
@@ -193,8 +200,7 @@ export class ReleaseTable {
   pruned(namespace: string, key: string, version: number): void {
     const release = this.ofVersion(namespace, key, version);
     if (!release) return;
-    this.origins.delete(historyKey(namespace, key, version));
-    if (this.rejectedVersions(namespace, key).length === 0) this.rejected.delete(`${namespace}/${key}`);
+    this.forgetVersion(namespace, key, version);
     if (release.versions.some((each) => this.isKept(namespace, each.key, each.version))) return;
     this.keys.deleteIfLive(releaseKey(namespace, release.id));
     this.keys.deleteIfLive(analysisResultKey(release));
@@ -208,10 +214,29 @@ export class ReleaseTable {
     }
   }
 
-  /** Rebuilds the release index from a snapshot. Called for every key version, in revision order. */
+  /** Derives the index from a stored record. A snapshot passes every key version, in revision order. */
   load({ key, value, deleted }: KeyVersion): void {
-    if (deleted) this.origins.delete(key);
-    else if (key.startsWith(RELEASE_ROOT)) this.track(parseRelease(value));
+    if (!deleted && key.startsWith(RELEASE_ROOT)) this.track(parseRelease(value));
+  }
+
+  /** A release's record may name versions that have since been pruned or purged. */
+  finishLoad(): void {
+    for (const record of this.origins.keys()) {
+      const name = this.keys.index.get(record)?.live ? undefined : parseHistoryKey(record);
+      if (name) this.forgetVersion(name.namespace, name.key, name.version);
+    }
+  }
+
+  /** Replaces the open releases with what a restarted member would parse from their records. */
+  reparseOpen(): void {
+    for (const [id, release] of this.opened) this.opened.set(id, parseRelease(releaseRecord(release)));
+  }
+
+  private forgetVersion(namespace: string, key: string, version: number): void {
+    this.origins.delete(historyKey(namespace, key, version));
+    const others = this.rejectedVersions(namespace, key).filter((each) => each !== version);
+    if (others.length > 0) this.rejected.set(`${namespace}/${key}`, others);
+    else this.rejected.delete(`${namespace}/${key}`);
   }
 
   private track(release: Release): void {
