@@ -4,7 +4,7 @@
  * gap is rejected.
  */
 import { FairMap } from '../../base/collections/fair-map.js';
-import { type ClusterTime, clusterTime, type Index, index as indexOf } from '../../base/ids.js';
+import type { ClusterTime } from '../../base/ids.js';
 import { message, nested } from '../model/messages/message.js';
 import { userOfScoped } from './auth/permission.js';
 import type { Bounds } from './bounds.js';
@@ -33,10 +33,6 @@ export class BulkStreams {
   private readonly streams = new FairMap<string, BulkState>();
   private loaded: (readonly [stream: string, state: BulkState])[] = [];
   private bytes = 0;
-  /** The index of the log entry being applied. */
-  private index = indexOf(0);
-  private clock = clusterTime(0);
-  private position = 0;
 
   /** @param isFair whether a full table evicts from the user with the most, or else the least recently used stream */
   constructor(
@@ -46,13 +42,8 @@ export class BulkStreams {
     private readonly isFair: () => boolean,
   ) {}
 
-  /**
-   * Starts a log entry. Evicts a bounded number of streams that have been idle for longer than the retention period.
-   */
-  begin(index: Index, clock: ClusterTime): void {
-    this.index = index;
-    this.clock = clock;
-    this.position = 0;
+  /** Evicts a bounded number of streams that have been idle for longer than the retention period. */
+  expire(clock: ClusterTime): void {
     const { requestRetentionMs, requestsEvictedPerEntry } = this.bounds;
     for (let evicted = 0; evicted < requestsEvictedPerEntry; evicted++) {
       const { oldest } = this.streams;
@@ -62,7 +53,7 @@ export class BulkStreams {
   }
 
   /** Applies the stream's next packet. Returns the cached result for a duplicate and an error for any other packet. */
-  apply(command: BulkCommand, run: RunOperation): BulkResult | ErrorResult {
+  apply(entry: Pick<Parts, 'clock' | 'batchIndex' | 'storedPackets'>, command: BulkCommand, run: RunOperation): BulkResult | ErrorResult {
     const { stream, first, acknowledged, operations } = command;
     const known = this.streams.get(stream)?.value;
     const last = known?.last ?? 0;
@@ -72,9 +63,9 @@ export class BulkStreams {
     if (operations.length === 0) return result;
     this.remember(stream, known, {
       last: last + operations.length,
-      appliedAt: this.clock,
-      index: this.index,
-      position: this.position++,
+      appliedAt: entry.clock,
+      index: entry.batchIndex,
+      position: entry.storedPackets++,
       packets: [
         ...unacknowledged(known, acknowledged, this.bounds.bulkPackets - 1),
         { first, count: operations.length, result },

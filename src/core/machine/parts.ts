@@ -1,14 +1,13 @@
 /** The components of the state machine, and the context of the entry being applied. Passed to every command. */
 
-import type { ClusterTime, Index, Principal } from '../../base/ids.js';
-import type { WithContext } from '../model/change-context.js';
-import type { ConfigChange } from '../model/publication.js';
+import type { ClusterTime, Index } from '../../base/ids.js';
 import type { AuthTable } from './auth/table.js';
 import type { Bounds } from './bounds.js';
 import type { DocumentVersions } from './config/document-versions.js';
 import type { ProposalTable } from './config/proposal-table.js';
 import type { ConfigRules } from './config/rules.js';
 import type { SecretView } from './config/secret-view.js';
+import type { EntryState } from './entry-state.js';
 import type { EraTable } from './era.js';
 import type { Compaction } from './kv/compaction.js';
 import type { KeySpace } from './kv/key-space.js';
@@ -23,7 +22,7 @@ import type { WebhookTable } from './webhooks/table.js';
 import type { DiscoveryView } from './znodes/discovery/types.js';
 import type { ZnodeTree } from './znodes/tree.js';
 
-export interface Parts {
+export interface Parts extends EntryState {
   readonly keys: KeySpace;
   readonly leases: LeaseTable;
   readonly znodes: ZnodeTree;
@@ -49,24 +48,6 @@ export interface Parts {
   clock: ClusterTime;
   /** The leader's wall-clock time for the current batch. See Batch.wallMs. */
   wallMs: number;
-  /** The log index of the current batch, and the number of lease ids generated in it so far. */
+  /** The log index of the current batch. */
   batchIndex: Index;
-  chosenIds: number;
-  /** The caller of the command being applied. */
-  principal: Principal;
-  /** The command being applied, or undefined during background work such as lease expiry. */
-  command: StatedCommand | undefined;
-}
-
-/** The fields in which commands state who sent them, why, and for what. */
-interface StatedCommand extends WithContext {
-  readonly kind: string;
-  readonly author?: string | undefined;
-  readonly operatorName?: string | undefined;
-  readonly comment?: string | undefined;
-  readonly reason?: string | undefined;
-  readonly lease?: string | undefined;
-  readonly override?: string | undefined;
-  readonly id?: number | string;
-  readonly changes?: readonly ConfigChange[];
 }

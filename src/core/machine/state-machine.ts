@@ -21,7 +21,7 @@ import {
 } from '../../base/ids.js';
 import { since } from '../../base/levels.js';
 import { type ConfigVersion, configKey } from '../model/config-keys.js';
-import type { Era } from '../model/era.js';
+import type { Era, EraStart } from '../model/era.js';
 import type { Evacuation } from '../model/evacuation.js';
 import type { RequiredPermission } from '../model/grant.js';
 import type { KeyVersion } from '../model/key-version.js';
@@ -31,6 +31,7 @@ import type { Publication } from '../model/publication.js';
 import { isForeignLease } from './auth/lease-permissions.js';
 import { authorize, scopeToUser } from './auth/permission.js';
 import { AuthTable } from './auth/table.js';
+import { runBackgroundWork } from './background.js';
 import type { Batch, Request, Run } from './batch.js';
 import { type BoundsAt, boundsAt } from './bounds.js';
 import { BulkStreams, checkFreshPacket, type RunOperation } from './bulk-streams.js';
@@ -52,6 +53,7 @@ import { holdRevivedProposals } from './config/revived-proposals.js';
 import { ConfigRules } from './config/rules.js';
 import { SecretView } from './config/secret-view.js';
 import { RequestDeduplication } from './deduplication.js';
+import { newEntryState, noRequest } from './entry-state.js';
 import { EraTable } from './era.js';
 import { asError, failure, forRetries, forStorage } from './failure.js';
 import { type Contents, historyOf, memoryOf } from './footprint.js';
@@ -62,23 +64,18 @@ import type { Graveyard } from './kv/graveyard.js';
 import { Journal } from './kv/journal.js';
 import { KeySpace } from './kv/key-space.js';
 import { checkRevision, keysChangedIn, keysOf, lastChangeIn, rangeOf } from './kv/range.js';
-import { expire } from './leases/expiry.js';
 import { LeaseTable } from './leases/leases.js';
 import { type Resumption, ResumptionTable } from './leases/resumption.js';
-import { compactReused } from './namespaces/handover.js';
 import { RemovedVersions } from './namespaces/removed-versions.js';
 import { OriginTable } from './origins.js';
 import type { Parts } from './parts.js';
-import { limitHistory, nextFloor } from './quotas/ceilings.js';
-import type { HistoryFloors, TenantHistory } from './quotas/history-floors.js';
+import type { HistoryFloors } from './quotas/history-floors.js';
 import { QuotaTable } from './quotas/table.js';
 import type { UsageTable } from './quotas/usage-table.js';
-import { hasSuspendedEvacuation, settleEvacuations } from './registry/evacuating.js';
-import { releaseCopies } from './registry/held-copies.js';
+import { hasSuspendedEvacuation } from './registry/evacuating.js';
 import { InstanceStates } from './registry/instance-states.js';
-import { continueHealthResets } from './registry/passing.js';
 import { type ServiceState, ServiceTable } from './registry/services.js';
-import { type OnLostHost, releaseUnrenewed, replacedOnLostHosts } from './registry/unrenewed.js';
+import { type OnLostHost, replacedOnLostHosts } from './registry/unrenewed.js';
 import { checkRelease } from './releases/releasing.js';
 import { pauseRevivedReleases } from './releases/revived.js';
 import { ReleaseTable } from './releases/table.js';
@@ -133,35 +130,36 @@ export class StateMachine {
   private readonly log: ChangeLog;
   private readonly boundsAt: BoundsAt;
   private appliedTerm: Term = termOf(0);
-  private remembered = 0;
 
   constructor(options: StateMachineOptions) {
     this.boundsAt = options.boundsAt ?? boundsAt;
     const bounds = { ...this.boundsAt(since.first) };
-    const leases = new LeaseTable(this.journal);
+    const level = () => this.parts.level;
+    const entry = () => this.parts;
+    const leases = new LeaseTable(this.journal, () => this.parts.via);
     // Without authentication, the user in a stored name proves nothing.
     const isFair = () => this.level >= since.fairEviction && this.auth.enabled;
     this.deduplication = new RequestDeduplication(this.journal, bounds, isFair);
-    const services = new ServiceTable(leases, () => this.parts.level);
+    const services = new ServiceTable(leases, level, entry);
     this.keys = new KeySpace(options.reader, options.cacheBytes, leases, services, this.journal);
-    this.compaction = new Compaction(this.keys, this.journal, bounds, () => this.parts.level);
+    this.compaction = new Compaction(this.keys, this.journal, bounds, level);
     this.bulk = new BulkStreams(this.keys, this.journal, bounds, isFair);
     const era = new EraTable(this.journal);
     const removedVersions = new RemovedVersions(this.keys);
-    const documents = new DocumentVersions(this.keys, era, removedVersions, () => this.parts.level);
-    const proposals = new ProposalTable(this.keys, documents, () => this.parts.level);
+    const documents = new DocumentVersions(this.keys, era, removedVersions, level, entry);
+    const proposals = new ProposalTable(this.keys, documents, level);
     this.parts = {
       keys: this.keys,
       znodes: new ZnodeTree(this.keys, this.journal, () => this.parts),
       discovery: this.discovery,
       leases,
       services,
-      instances: new InstanceStates(this.keys, () => this.parts.level),
+      instances: new InstanceStates(this.keys, level),
       secrets: new SecretView(this.keys, documents),
       compaction: this.compaction,
       documents,
       removedVersions,
-      releases: new ReleaseTable(this.keys, documents, () => this.parts.level),
+      releases: new ReleaseTable(this.keys, documents, level),
       proposals,
       auth: this.auth,
       quotas: new QuotaTable(this.journal, this.auth, this.keys.usage, leases, proposals),
@@ -169,14 +167,12 @@ export class StateMachine {
       resumption: new ResumptionTable(this.journal),
       era,
       rules: new ConfigRules(this.keys),
-      principal: ANONYMOUS,
-      command: undefined,
       level: since.first,
       bounds,
       clock: clusterTime(0),
       wallMs: 0,
       batchIndex: indexOf(0),
-      chosenIds: 0,
+      ...newEntryState(),
     };
     this.log = new ChangeLog(this.journal, this.parts);
     this.keys.beforeCommit = this.discovery.beforeCommit;
@@ -352,6 +348,8 @@ export class StateMachine {
     this.parts.services.finishLoad();
     this.parts.webhooks.finishLoad();
     this.log.finishLoad();
+    // Nothing that was only loaded may count as changed by the next entry.
+    Object.assign(this.parts, newEntryState());
     if (meta === undefined) return;
     this.keys.revision = meta.revision;
     this.keys.compactedRevision = meta.compactedRevision;
@@ -363,82 +361,75 @@ export class StateMachine {
 
   /**
    * Applies a committed entry. It advances the clock, runs the commands, and then does a bounded amount of background
-   * work: lease expiry, resetting the health of instances that lost their checks, the discovery sweep, and compaction.
-   * Commands run before expiry, so a keep-alive in the entry saves a lease that the entry's clock would expire.
+   * work. Commands run before expiry, so a keep-alive in the entry saves a lease that the entry's clock would expire.
    * @param own returns true if this member has callers waiting for that origin's commands. Only those get outcomes.
    */
   apply(batch: Batch, own: (member: MemberId, incarnation: number) => boolean): Applied {
+    const { parts, journal } = this;
+    const before = { clock: parts.clock, level: parts.level };
+    this.beginEntry(batch);
+    const outcomes: { sequence: number; outcome: Outcome }[] = [];
+    for (const run of batch.runs) this.applyRun(run, own(run.member, run.incarnation) ? outcomes : undefined);
+    // The change log must not attribute the background work to the last request.
+    Object.assign(parts, noRequest);
+    const znodeEvents = runBackgroundWork(parts, batch, before, journal);
+    this.endEntry();
+    const { writes, changes } = journal.take();
+    return { meta: this.meta(), outcomes, changes, znodeEvents, writes };
+  }
+
+  private beginEntry(batch: Batch): void {
     const { parts } = this;
     assert(
       batch.index === parts.batchIndex + 1,
       `entries must be applied in order, but got ${batch.index} after ${parts.batchIndex}`,
     );
     parts.batchIndex = batch.index;
-    parts.chosenIds = 0;
     this.appliedTerm = batch.term;
-    this.remembered = 0;
-    const previousLevel = parts.level;
     if (batch.level !== undefined && batch.level > parts.level) this.raiseLevel(batch.level);
-    if (batch.era && parts.level >= since.eras && parts.era.start(parts, batch.era, batch.term)) {
-      this.log.onFork(batch.era);
-      pauseRevivedReleases(parts, batch.era.atMs);
-      holdRevivedProposals(parts, batch.era.atMs);
-      parts.resumption.observe(parts, batch.era.atMs, true);
-    }
+    if (batch.era && parts.level >= since.eras) this.startEra(batch.era, batch.term);
     if (batch.membership) this.log.onMembership(batch.membership);
-    const previousClock = parts.clock;
     if (batch.clock > parts.clock) parts.clock = batch.clock;
     parts.wallMs = batch.wallMs;
     parts.resumption.observe(parts, batch.wallMs, false);
     if (batch.overload) parts.resumption.observeStorm(parts, batch.wallMs, batch.overload.lastAt);
     this.deduplication.expire(parts.clock);
-    this.bulk.begin(batch.index, parts.clock);
-    const outcomes: { sequence: number; outcome: Outcome }[] = [];
-    for (const run of batch.runs) this.applyRun(run, own(run.member, run.incarnation) ? outcomes : undefined);
-    // The order of the remaining steps decides revisions and writes, so changing it needs a feature level.
-    // They belong to no command, and the change log must not attribute them to the last one.
-    parts.command = undefined;
-    // These two only make leases due. They precede expiry, so that the instances leave in this same entry.
-    releaseUnrenewed(parts, batch, previousClock);
-    releaseCopies(parts);
-    expire(parts, batch);
-    // The commands may have added the first lease, and expiry may have removed the last.
-    parts.resumption.observe(parts, batch.wallMs, false);
-    continueHealthResets(parts);
-    if (previousLevel < since.bracketedAddresses && parts.level >= since.bracketedAddresses)
-      this.discovery.restartSweep();
-    this.discovery.continueSweep();
-    // The steps above can add local instances, or change whether a healthy remote one exists.
-    settleEvacuations(parts);
-    // Changes to instances also change the znodes that mirror them, and this collects the events of all of them.
-    const znodeEvents = parts.znodes.endBatch(parts.bounds.expiriesPerEntry);
-    // Again, for the services that have changed since the first call. Their copies leave with the next entry. That
-    // entry cannot decide it: the set of changed services is not stored, so a member that restarted would diverge.
-    releaseCopies(parts);
-    // For the same reason, expiry's last step is repeated.
-    if (parts.level >= since.sweptRecovery) parts.services.endBatch(parts.clock);
-    // Nothing below writes a key. The limit sees all the new revisions, and the scrub starts on what it compacts.
-    compactReused(parts, this.journal.changes);
-    if (parts.level >= since.quotaCeilings) limitHistory(parts, this.journal.changes);
-    this.compaction.scrub(batch.index, this.nextFloor);
-    this.keys.pending.endBatch(batch.index);
-    const { writes, changes } = this.journal.take();
-    return { meta: this.meta(), outcomes, changes, znodeEvents, writes };
+    this.bulk.expire(parts.clock);
   }
 
-  private readonly nextFloor = (tenant: TenantHistory) => nextFloor(this.parts, tenant);
+  private startEra(era: EraStart, term: Term): void {
+    const { parts } = this;
+    const isFork = parts.era.start(parts, era, term);
+    if (!isFork) return;
+    this.log.onFork(era);
+    pauseRevivedReleases(parts, era.atMs);
+    holdRevivedProposals(parts, era.atMs);
+    parts.resumption.observe(parts, era.atMs, true);
+  }
+
+  private endEntry(): void {
+    const { parts } = this;
+    const { touchedWithSuspects } = parts;
+    this.keys.pending.endBatch(parts.batchIndex);
+    Object.assign(parts, newEntryState());
+    // Lower levels leave the services that changed after expiry to the next entry, although a restart loses them.
+    if (parts.level < since.sweptRecovery) parts.touchedWithSuspects = touchedWithSuspects;
+  }
 
   private raiseLevel(level: number): void {
     this.parts.level = level;
     Object.assign(this.parts.bounds, this.boundsAt(level));
     this.parts.instances.forget();
-    if (level >= since.derivedFromStored) this.parts.releases.reparseOpen();
     if (level >= since.evacuationFallback) this.parts.services.onLevelRaised();
+    if (level < since.derivedFromStored) return;
+    // Lower levels leave memory that differs between the members that have restarted and the others.
+    this.parts.releases.reparseOpen();
+    this.parts.touchedWithSuspects.clear();
   }
 
   private applyRun(run: Run, outcomes: { sequence: number; outcome: Outcome }[] | undefined): void {
     const { requests } = run;
-    this.parts.leases.via = this.level >= since.leaseExtension ? run.member : undefined;
+    this.parts.via = this.level >= since.leaseExtension ? run.member : undefined;
     for (let i = this.origins.accept(run); i < requests.length; i++) {
       const request = requests[i];
       if (request === undefined) continue;
@@ -474,7 +465,7 @@ export class StateMachine {
     if (result.kind === 'error' && (isDenial(result.reason) || isProvisional(result.reason))) return outcome;
     this.deduplication.remember(name, {
       index: this.parts.batchIndex,
-      position: this.remembered++,
+      position: this.parts.storedRequests++,
       appliedAt: this.parts.clock,
       command: command.kind,
       fingerprint,
@@ -491,7 +482,7 @@ export class StateMachine {
     parts.command = command;
     if (command.kind !== 'bulk') return applyCommand(parts, command, detail, this.log);
     const stream = scopeToUser(this.auth, parts.principal, command.stream);
-    return checkFreshPacket(parts, command) ?? this.bulk.apply({ ...command, stream }, this.runOperation);
+    return checkFreshPacket(parts, command) ?? this.bulk.apply(parts, { ...command, stream }, this.runOperation);
   }
 
   /** Runs one operation of a bulk packet like any other command, but without a detailed result. */

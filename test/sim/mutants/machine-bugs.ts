@@ -210,8 +210,8 @@ export const machineBugs: readonly Mutant[] = [
     edits: [
       {
         file: 'src/core/machine/leases/leases.ts',
-        find: 'lease.via = this.via;\n    this.deadlines.moved(lease);\n    this.record(lease);\n',
-        replace: 'lease.via = this.via;\n    this.deadlines.moved(lease);\n',
+        find: 'lease.via = this.via();\n    this.deadlines.moved(lease);\n    this.record(lease);\n',
+        replace: 'lease.via = this.via();\n    this.deadlines.moved(lease);\n',
       },
     ],
     seeds: 50,

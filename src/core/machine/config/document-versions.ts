@@ -36,9 +36,12 @@ interface Versions {
 
 const none: readonly number[] = [];
 
+export interface ReplacedVersions {
+  /** The stable versions that the current log entry's latest publication has replaced, by document. */
+  replacedVersions: { readonly revision: number; readonly versions: Map<string, number> } | undefined;
+}
+
 export class DocumentVersions {
-  /** The stable versions that the latest publication replaced, by document. */
-  private replaced = { revision: -1, versions: new Map<string, number>() };
   /** Keyed by `{namespace}/{key}`. */
   private readonly documents = new Map<string, Versions>();
   /** The highest version that was purged, by namespace. */
@@ -49,6 +52,7 @@ export class DocumentVersions {
     private readonly era: { readonly current: Era },
     private readonly removed: Pick<RemovedVersions, 'highest'>,
     private readonly level: () => number,
+    private readonly entry: () => ReplacedVersions,
   ) {}
 
   /** Returns 0 if the document never existed or was purged. */
@@ -97,7 +101,7 @@ export class DocumentVersions {
 
   /** Returns the stable version that a publication replaced. Valid only while that publication is being applied. */
   formerVersion(namespace: string, key: string): number {
-    return this.replaced.versions.get(`${namespace}/${key}`) ?? 0;
+    return this.entry().replacedVersions?.versions.get(`${namespace}/${key}`) ?? 0;
   }
 
   /** Returns the version that `if_version` and preconditions are compared with, or 0 if the document does not exist. */
@@ -180,8 +184,9 @@ export class DocumentVersions {
     if (!isStable) versions.unstable = including(versions.unstable, version);
     else if (version > versions.last) {
       const { revision } = this.keys;
-      if (this.replaced.revision !== revision) this.replaced = { revision, versions: new Map() };
-      if (versions.stable > 0) this.replaced.versions.set(`${namespace}/${key}`, versions.stable);
+      const entry = this.entry();
+      if (entry.replacedVersions?.revision !== revision) entry.replacedVersions = { revision, versions: new Map() };
+      if (versions.stable > 0) entry.replacedVersions.versions.set(`${namespace}/${key}`, versions.stable);
       Object.assign(versions, { last: version, stable: version });
     }
   }
@@ -241,7 +246,7 @@ export class DocumentVersions {
     else this.added(name.namespace, name.key, name.version, true);
     if (!deleted && hasSource(value)) this.addedLayers(name.namespace, name.key);
     // Loading replaces nothing.
-    this.replaced.versions.clear();
+    this.entry().replacedVersions?.versions.clear();
   }
 
   /** A release's record may name versions that have since been pruned or purged. */

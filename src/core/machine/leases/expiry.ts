@@ -65,7 +65,7 @@ export function expire(parts: Parts, batch: Batch): void {
       left--;
     } else left -= lease.ofMachine ? run.expireInternalLease(lease, left) : run.expireClientLease(lease);
   }
-  services.endBatch(clock);
+  services.shortenRecoveredHolds(clock);
 }
 
 /** Removes an internal lease once it has no keys. */

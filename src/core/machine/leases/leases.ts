@@ -52,10 +52,12 @@ export class LeaseTable {
   private readonly counts = new Map<Principal, LeaseCount>();
   /** The number of keys attached to any lease. */
   keys = 0;
-  /** The member that sent the command being applied. Undefined at feature levels that do not record it. */
-  via: MemberId | undefined;
 
-  constructor(private readonly journal: Journal) {}
+  /** @param via returns the member that sent the command being applied, if the feature level records it */
+  constructor(
+    private readonly journal: Journal,
+    private readonly via: () => MemberId | undefined,
+  ) {}
 
   get size(): number {
     return this.leases.size;
@@ -122,7 +124,7 @@ export class LeaseTable {
       ofMachine,
       ...(creator !== undefined && { creator }),
     });
-    if (!ofMachine) lease.via = this.via;
+    if (!ofMachine) lease.via = this.via();
     if (expiredAt !== undefined) lease.expiredAt = expiredAt;
     this.record(lease);
     return lease;
@@ -131,7 +133,7 @@ export class LeaseTable {
   renew(lease: Lease, now: ClusterTime): void {
     lease.deadline = clusterTime(now + lease.ttlMs);
     lease.extendedMs = 0;
-    if (!lease.ofMachine) lease.via = this.via;
+    if (!lease.ofMachine) lease.via = this.via();
     this.deadlines.moved(lease);
     this.record(lease);
   }

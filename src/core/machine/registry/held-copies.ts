@@ -40,10 +40,10 @@ export function holdCopies(parts: Parts, lease: Lease): void {
 
 /** Ends the holds of the services that the current log entry has given something better. */
 export function releaseCopies(parts: Parts): void {
-  const { services, leases, clock } = parts;
+  const { services, leases, clock, touchedWithCopies } = parts;
   const { regions } = services;
-  if (regions.touched.size === 0) return;
-  for (const name of [...regions.touched].sort()) {
+  if (touchedWithCopies.size === 0) return;
+  for (const name of [...touchedWithCopies].sort()) {
     const state = services.get(name);
     if (!state || (!state.isCoveredRemotely && needsCopies(parts, state))) continue;
     for (const id of new Set([...regions.heldCopies(name)].map(({ lease }) => lease).sort())) {
@@ -51,7 +51,7 @@ export function releaseCopies(parts: Parts): void {
       if (lease) leases.shorten(lease, clock);
     }
   }
-  regions.touched.clear();
+  touchedWithCopies.clear();
 }
 
 /** A healthy local instance is better than a held copy, unless panic mode would add the failing ones to it. */

@@ -31,8 +31,6 @@ export class RegionTable {
   private readonly held = new Map<string, Map<Key, HeldCopy>>();
   /** The services with local instances that have yet to be withdrawn or put back. */
   readonly unsettled = new Set<string>();
-  /** The services with held copies that the current log entry has changed. */
-  readonly touched = new Set<string>();
 
   /** Not a property, so that the tables of two members compare equal. */
   readonly #level: () => number;
@@ -57,13 +55,16 @@ export class RegionTable {
   /** Call this after any change to the service, or to the evacuations. */
   onService(service: ServiceCounts): void {
     const { name, local } = service;
-    if (this.held.has(name)) this.touched.add(name);
     if ((this.evacuated.get(name)?.size ?? 0) === (this.inEffect(service) ? local : 0)) this.unsettled.delete(name);
     else this.unsettled.add(name);
   }
 
   isEvacuated(service: string, key: Key): boolean {
     return this.evacuated.get(service)?.has(key) ?? false;
+  }
+
+  hasHeldCopies(service: string): boolean {
+    return this.held.has(service);
   }
 
   isHeld(service: string, key: Key): boolean {

@@ -102,14 +102,19 @@ export class ServiceState {
   }
 }
 
+/** The services that the current log entry has changed since their holds were last checked. */
+export interface TouchedServices {
+  touchedWithSuspects: Set<ServiceState>;
+  /** The services with held copies, as `{namespace}/{service}`. */
+  touchedWithCopies: Set<string>;
+}
+
 export class ServiceTable {
   /** Keyed by `{namespace}/{service}`. */
   private readonly states = new Map<string, ServiceState>();
   private readonly pending = new Set<string>();
   /** Services whose checks were removed and whose instances are still being reset to PASSING. */
   private readonly passing = new Set<string>();
-  /** Services with suspect instances that the current log entry has changed. */
-  private readonly touched = new Set<ServiceState>();
   readonly regions = new RegionTable(() => this.level());
   /** The number of listed instances across all services. */
   listed = 0;
@@ -118,6 +123,7 @@ export class ServiceTable {
   constructor(
     private readonly leases: LeaseTable,
     private readonly level: () => number,
+    private readonly entry: () => TouchedServices,
   ) {}
 
   get(name: string): ServiceState | undefined {
@@ -157,7 +163,7 @@ export class ServiceTable {
   private evacuationChanged(current: KeyVersion): void {
     const pattern = current.key.slice(EVACUATION_ROOT.length);
     this.regions.onEvacuation(current);
-    for (const state of this.states.values()) if (matchesText(pattern, state.name)) this.regions.onService(state);
+    for (const state of this.states.values()) if (matchesText(pattern, state.name)) this.updateRegions(state);
   }
 
   private listedChanged(state: ServiceState, before: KeyEntry | undefined, current: KeyVersion): void {
@@ -205,9 +211,14 @@ export class ServiceTable {
   private changed(state: ServiceState): void {
     if (state.isPending) this.pending.add(state.name);
     else this.pending.delete(state.name);
-    if (state.suspects > 0) this.touched.add(state);
-    this.regions.onService(state);
+    if (state.suspects > 0) this.entry().touchedWithSuspects.add(state);
+    this.updateRegions(state);
     if (state.isUnused) this.states.delete(state.name);
+  }
+
+  private updateRegions(state: ServiceState): void {
+    if (this.regions.hasHeldCopies(state.name)) this.entry().touchedWithCopies.add(state.name);
+    this.regions.onService(state);
   }
 
   /** The next service with expired instances to relist. All members pick the same one. */
@@ -239,20 +250,19 @@ export class ServiceTable {
 
   /** Ends the holds of the services that the current log entry has left with a healthy remote instance. */
   endCoveredHolds(now: number): void {
-    for (const state of this.touched) if (state.isCoveredRemotely) this.shortenHolds(state, now);
+    for (const state of this.entry().touchedWithSuspects) if (state.isCoveredRemotely) this.shortenHolds(state, now);
   }
 
-  /**
-   * Finishes a log entry. In a service that has recovered, the remaining suspect instances expire within one window.
-   */
-  endBatch(now: number): void {
-    if (this.touched.size === 0) return;
+  /** Makes the remaining suspect instances of the services that have recovered expire within one window. */
+  shortenRecoveredHolds(now: number): void {
+    const touched = this.entry().touchedWithSuspects;
+    if (touched.size === 0) return;
     this.endCoveredHolds(now);
-    for (const state of this.touched) {
+    for (const state of touched) {
       if (state.suspects === 0 || !state.isRecovered) continue;
       this.shortenHolds(state, now + state.settings.guard.windowMs);
     }
-    this.touched.clear();
+    touched.clear();
   }
 
   /** Makes all suspect instances of a service expire no later than `deadline`. */
@@ -265,15 +275,12 @@ export class ServiceTable {
 
   /** Call this when the feature level changes, because it decides whether an evacuation applies. */
   onLevelRaised(): void {
-    for (const state of this.states.values()) if (this.regions.covering(state.name)) this.regions.onService(state);
+    for (const state of this.states.values()) if (this.regions.covering(state.name)) this.updateRegions(state);
   }
 
-  /** Ends a snapshot load. Services that were only loaded must not count as changed by the next log entry. */
   finishLoad(): void {
     // The feature level, on which the counts depend, was unknown during the load.
     for (const state of this.states.values()) this.regions.onService(state);
-    this.regions.touched.clear();
-    this.touched.clear();
   }
 }
 

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { present } from '../../../../src/base/assert.js';
+import { newEntryState } from '../../../../src/core/machine/entry-state.js';
 import { Journal } from '../../../../src/core/machine/kv/journal.js';
 import { KeyEntry } from '../../../../src/core/machine/kv/key-index.js';
 import { KeySpace } from '../../../../src/core/machine/kv/key-space.js';
@@ -121,8 +122,8 @@ test('caches a value after reading it from storage', () => {
 
 test('frees the cached value of a deleted key', () => {
   const journal = new Journal();
-  const leases = new LeaseTable(journal);
-  const keys = new KeySpace({ read: () => unread() }, 100_000, leases, new ServiceTable(leases, () => 1), journal);
+  const leases = new LeaseTable(journal, () => undefined);
+  const keys = new KeySpace({ read: () => unread() }, 100_000, leases, new ServiceTable(leases, () => 1, newEntryState), journal);
   keys.put(key('a'), new Uint8Array(1000), leaseId(''));
   keys.commit();
   const entry = present(keys.index.get(key('a')), 'the key is there');

@@ -92,14 +92,12 @@ export class Discovery implements DiscoveryView {
     );
   };
 
-  /** Starts a sweep for a feature level that gives more instances a derived znode. */
   restartSweep(): void {
     if (this.paths.length === 0) return;
     startSweep(this.parts.keys);
     this.commit();
   }
 
-  /** Does one log entry's share of a sweep. */
   continueSweep(): void {
     if (!this.isSweeping) return;
     const { keys, bounds } = this.parts;

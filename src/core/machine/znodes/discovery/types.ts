@@ -6,7 +6,7 @@ export interface Registration extends InstanceZnode {
   readonly json: Uint8Array;
 }
 
-/** The queries about service discovery that commands can make. */
+/** The part of service discovery that commands and background work use. */
 export interface DiscoveryView {
   /** The base paths in effect. */
   readonly paths: readonly BasePath[];
@@ -16,4 +16,8 @@ export interface DiscoveryView {
   allows(verb: 'read' | 'register', instance: Key, principal?: Principal): boolean;
   /** Returns true if a znode registered the instance. */
   hasSource(instance: Key): boolean;
+  /** Starts a sweep for a feature level that gives more instances a derived znode. */
+  restartSweep(): void;
+  /** Does one log entry's share of a sweep. */
+  continueSweep(): void;
 }
