@@ -43,7 +43,8 @@ function expireLeases(parts: Parts, batch: Batch, previousClock: ClusterTime): v
 
 function updateInstances(parts: Parts, previousLevel: number): void {
   continueHealthResets(parts);
-  if (previousLevel < since.bracketedAddresses && parts.level >= since.bracketedAddresses) parts.discovery.restartSweep();
+  if (previousLevel < since.bracketedAddresses && parts.level >= since.bracketedAddresses)
+    parts.discovery.restartSweep();
   parts.discovery.continueSweep();
   // The steps before it can add local instances, or change whether a healthy remote one exists.
   settleEvacuations(parts);

@@ -53,7 +53,11 @@ export class BulkStreams {
   }
 
   /** Applies the stream's next packet. Returns the cached result for a duplicate and an error for any other packet. */
-  apply(entry: Pick<Parts, 'clock' | 'batchIndex' | 'storedPackets'>, command: BulkCommand, run: RunOperation): BulkResult | ErrorResult {
+  apply(
+    entry: Pick<Parts, 'clock' | 'batchIndex' | 'storedPackets'>,
+    command: BulkCommand,
+    run: RunOperation,
+  ): BulkResult | ErrorResult {
     const { stream, first, acknowledged, operations } = command;
     const known = this.streams.get(stream)?.value;
     const last = known?.last ?? 0;

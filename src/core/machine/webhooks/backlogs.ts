@@ -84,13 +84,14 @@ export class Backlogs {
   update(id: number, change: Partial<Progress>): void {
     const backlog = this.byId.get(id);
     if (!backlog) return;
-    // The fields are listed, so that their order does not depend on whether the record was loaded from a snapshot.
+    // The order of the fields is part of the replicated state.
     const { through, delivered, dropped, failedAttempts, deliveredAtMs, overflowedAtMs, failure } = {
       ...backlog.progress,
       ...change,
     };
-    backlog.progress = { id, through, delivered, dropped, failedAttempts, deliveredAtMs, overflowedAtMs, failure };
-    this.progress.set(String(id), backlog.progress);
+    const progress = { id, through, delivered, dropped, failedAttempts, deliveredAtMs, overflowedAtMs, failure };
+    this.progress.set(String(id), progress);
+    backlog.progress = this.progress.get(String(id)) ?? progress;
   }
 
   /**
