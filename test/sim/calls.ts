@@ -43,9 +43,19 @@ export class Calls {
     private readonly world: World,
     private readonly linearizable: Linearizable,
     private readonly exactlyOnce: ExactlyOnce,
-    /** The principal that write() acts as. */
+    /** The principal of the writes that no user sends. */
     private readonly principal: Principal,
   ) {}
+
+  /** Sends a command whose outcome does not matter. */
+  submit({ replica, clock }: SimMember, command: Command): void {
+    replica?.submit(command, '', clock.now() + 2_000, () => {}, undefined, this.userAt(replica));
+  }
+
+  /** In a run with authentication, the workloads act as the user `root` once the member knows it. */
+  private userAt({ machine }: MemberReplica): Principal {
+    return machine.auth.users.get('root')?.id ?? this.principal;
+  }
 
   /**
    * @param done not called if the member dies first
@@ -105,7 +115,8 @@ export class Calls {
       member.clock.now() + deadlineMs,
       onOutcome,
       queue,
-      this.principal,
+      // Request IDs are scoped to their user, who must therefore be the same in every attempt.
+      requestId === '' ? this.userAt(replica) : this.principal,
     );
     return () => {
       if (responded.cancel()) waiting.cancel();

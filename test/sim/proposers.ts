@@ -59,7 +59,7 @@ export class Proposers {
     if (schedule.isDue) void schedule.round();
     if (this.random() > 0.3) return;
     this.commandFor(member, replica.machine).then(
-      (command) => command && member.replica?.submit(command, '', member.clock.now() + 2_000, () => {}),
+      (command) => command && this.around.calls.submit(member, command),
       (error) => member.fail(error),
     );
   }

@@ -257,7 +257,7 @@ export class Simulation {
     this.clients = times(swarm.clients, (i) => new Client(around, i));
     this.senders = times(users ? 0 : drawSenders(world.random('bulk senders')), (i) => new BulkSender(around, i));
     this.greedy = times(swarm.greedy, (i) => new GreedyClient(around, i));
-    const discovery = users ? undefined : workloads.discovery(world);
+    const discovery = workloads.discovery(world);
     const sessions = Math.max(swarm.sessions, discovery?.sessions ?? 0);
     this.sessions = times(sessions, (i) => new Session(around, this.leases, this.guards, i));
     this.lockers = times(users ? 0 : drawLockers(world.random('lockers')), (i) => new Locker(around, this.leases, i));
@@ -272,10 +272,10 @@ export class Simulation {
     this.deployments = discovery && new Deployments(around, discovery.drainMs, sessions, this.drains);
     if (discovery) new MassFailures(around, discovery.cutMs, this.sessions);
     if (discovery) new Maintenance(around, sessions);
-    if (!users && workloads.releases(world)) new CanaryReleases(around);
-    if (!users && drawProposers(world.random('proposers'))) new Proposers(around, this.proposals);
-    if (!users && workloads.tenants(world)) new Tenants(around);
-    this.webhooks = !users && drawWebhooks(world.random('webhooks')) ? new Webhooks(around) : undefined;
+    if (workloads.releases(world)) new CanaryReleases(around);
+    if (drawProposers(world.random('proposers'))) new Proposers(around, this.proposals);
+    if (workloads.tenants(world)) new Tenants(around);
+    this.webhooks = drawWebhooks(world.random('webhooks')) ? new Webhooks(around) : undefined;
     this.population = users ? new Population(world, members, swarm.electionTicks * tickMs) : undefined;
     this.faults = new Faults(world, swarm, network, roster, calls, reshaping !== undefined);
     this.slowDisks = new SlowDisks(world, swarm, roster, this.faults);
@@ -389,11 +389,13 @@ export class Simulation {
     if (this.machines.has(machine)) return;
     this.machines.add(machine);
     this.states.onLoaded(member);
+    this.invariants.onLoaded(member.id, machine);
     this.usage.recount(machine);
     this.population?.permissions.observe(machine);
     const apply = machine.apply.bind(machine);
     machine.apply = (batch, own) => {
       const applied = apply(batch, own);
+      this.invariants.onApplied(member.id, machine, applied);
       const entry = this.history.describe(member.id, replica.components.consensus.raft.state.term, batch, applied);
       const known = this.history.entries[batch.index];
       if (known) this.committed.onApplied(known, entry);

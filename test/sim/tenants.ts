@@ -56,12 +56,14 @@ export class Tenants {
     });
   }
 
-  private act({ replica, clock }: SimMember): void {
+  private act(member: SimMember): void {
+    const { replica } = member;
+    const { calls } = this.around;
     if (!replica || this.random() > 0.5) return;
     if (replica.machine.level >= since.tenantHistory && this.random() < 0.1)
-      replica.submit(this.compact(replica.machine), '', clock.now() + 2_000, () => {});
+      calls.submit(member, this.compact(replica.machine));
     const isAdmin = replica.machine.level >= since.quotas && this.random() < 0.15;
-    replica.submit(isAdmin ? this.changeQuota() : this.write(), '', clock.now() + 2_000, () => {});
+    calls.submit(member, isAdmin ? this.changeQuota() : this.write());
   }
 
   private below(count: number): number {

@@ -44,7 +44,7 @@ export class Webhooks {
   }
 
   private act(member: SimMember): void {
-    const { replica, clock } = member;
+    const { replica } = member;
     if (!replica || replica.machine.level < since.webhooks) return;
     const { webhooks } = replica.machine;
     const steady = webhooks.get('steady');
@@ -52,12 +52,7 @@ export class Webhooks {
       this.around.world.violated('webhooks', 'an event counts as delivered, but the receiver has not accepted it');
     this.dispatcherOf(member, replica).tick();
     if (this.random() < 0.1)
-      replica.submit(
-        steady ? this.change(replica.machine.level) : createWebhook('steady'),
-        '',
-        clock.now() + 2_000,
-        () => {},
-      );
+      this.around.calls.submit(member, steady ? this.change(replica.machine.level) : createWebhook('steady'));
   }
 
   private change(level: number): Command {

@@ -7,6 +7,7 @@ import type { Bounds } from '../../../src/core/machine/bounds.js';
 import type { Command } from '../../../src/core/machine/commands/all.js';
 import { StateMachine } from '../../../src/core/machine/state-machine.js';
 import type { Applied, ErrorResult, Outcome, Result } from '../../../src/core/machine/types.js';
+import { checkEntry } from '../../support/machine-invariants.js';
 import { MemoryReader } from './memory-reader.js';
 
 /** The wall-clock time at cluster time 0. */
@@ -47,6 +48,7 @@ export class Driver {
   /** Applies the batch and makes its writes readable. */
   apply(batch: Batch): Applied {
     const applied = this.machine.apply(batch, (member) => member === SELF);
+    checkEntry(this.machine, applied, this.last?.meta);
     this.storage.feed(applied.writes);
     this.machine.persisted(batch.index);
     this.last = applied;
