@@ -27,7 +27,7 @@ const tasks = {
       [...ts('tools/verify/main.ts'), 'all'],
     ],
     soak: [
-      'The same for mutants, library-mutants, canary-rates, planted, fuzz and etcd-fuzz (2 h)',
+      'The same for mutants, library-mutants, canary-rates, planted, twin, fuzz and etcd-fuzz (2 h)',
       { isRunner: true },
       [...ts('tools/verify/main.ts'), 'soak'],
     ],
@@ -50,6 +50,11 @@ const tasks = {
       'The chaos tests detect every planted bug (6 min)',
       { tier: 'soak', reads: adapters('consul', 'etcd', 'eureka', 'zookeeper') },
       [...ts('test/chaos/main.ts'), '--planted'],
+    ],
+    twin: [
+      'A state machine that restarts before each of 200,000 random entries behaves like one that never does (10 min)',
+      { tier: 'soak', reads: ['src'] },
+      ts('test/core/machine/twin/main.ts'),
     ],
     fuzz: [
       'Fuzzes real members from a fresh seed (15 min)',

@@ -1,7 +1,7 @@
 /** Command builders for tests. */
 import { type Key, keyOfText, type LeaseId, NO_LEASE, type Revision, revision } from '../../../src/base/ids.js';
 import type { Command, SingleCommand } from '../../../src/core/machine/commands/all.js';
-import type { BulkOperation } from '../../../src/core/machine/commands/bulk.js';
+import type { BulkCommand, BulkOperation } from '../../../src/core/machine/commands/bulk.js';
 import type { ConfigPublishCommand } from '../../../src/core/machine/commands/config-publish.js';
 import type { SetStatusCommand } from '../../../src/core/machine/commands/set-status.js';
 import type {
@@ -126,6 +126,6 @@ export function shown(version: KeyVersion): string {
 export const at = (value: number): Revision => revision(value);
 
 /** Builds one packet of a bulk write stream. */
-export function bulk(stream: string, first: number, operations: BulkOperation[], acknowledged = 0): Command {
+export function bulk(stream: string, first: number, operations: BulkOperation[], acknowledged = 0): BulkCommand {
   return { kind: 'bulk', stream, first, acknowledged, operations };
 }

@@ -2,7 +2,7 @@
 import { type LeaseId, NO_LEASE } from '../../../src/base/ids.js';
 import type { Random } from '../../../src/base/random.js';
 import type { Command } from '../../../src/core/machine/commands/all.js';
-import type { BulkOperation } from '../../../src/core/machine/commands/bulk.js';
+import type { BulkCommand, BulkOperation } from '../../../src/core/machine/commands/bulk.js';
 import type {
   Compare,
   DeleteRangeCommand,
@@ -136,7 +136,7 @@ export class RandomCommands {
   private readonly streams = new Map<string, number>();
 
   /** Returns the next packet of a bulk stream, or occasionally a duplicate or out-of-order packet. */
-  bulk(): Command {
+  bulk(): BulkCommand {
     const stream = this.pick(['s1', 's2', 's3']);
     const last = this.streams.get(stream) ?? 0;
     const operations = Array.from({ length: 1 + this.below(3) }, (): BulkOperation => {

@@ -188,23 +188,6 @@ describe('a service', () => {
     expect(take()).toMatchObject([{ type: 'service.down', atMs: WALL + 6_000 }]);
   });
 
-  it('causes the same writes on a member that has just restarted', () => {
-    driver.run(register('a', {}, ''));
-    const commands = [
-      register('b', {}, ''),
-      deregister('a'),
-      setStatus('b', 'DOWN'),
-      deregister('b'),
-      register('a', {}, ''),
-    ];
-    for (const command of commands) {
-      const batch = batchFor(driver.machine, [{ command, requestId: '' }]);
-      const { writes } = driver.rebuilt().apply(batch, () => false);
-      expect(driver.apply(batch).writes).toEqual(writes);
-    }
-    expect(types()).toEqual(['service.down', 'service.recovered']);
-  });
-
   it('is watched again after a change of the filter', () => {
     driver.run(register('a', {}, ''));
     update({ namespaces: ['dev'] });

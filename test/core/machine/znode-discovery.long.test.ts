@@ -97,12 +97,6 @@ function visibleOf(machine: StateMachine): Map<Key, string> {
   );
 }
 
-const stateOf = (machine: StateMachine) => [
-  machine.memoryBytes,
-  machine.status(),
-  pathsOf(machine).map((path) => [path, machine.znodes.get(path), machine.znodes.read(path)]),
-];
-
 /** Checks the agreement from the instances' side, and returns the kinds of link that occur. */
 function checkAgreement(machine: StateMachine, paths: readonly BasePath[]): string[] {
   const { znodes } = machine;
@@ -144,8 +138,6 @@ test.each(Array.from({ length: Number(process.env.ZNODE_SEEDS ?? 1) }, (_, at) =
     const seen = new Set<string>();
     for (let step = 1; step < 250; step++) {
       const before = visibleOf(machine);
-      const loaded = driver.rebuilt();
-      expect(stateOf(loaded)).toEqual(stateOf(machine));
       const commands = dice.some(3, () => commandBy(dice, machine));
       if (dice.random() < 0.08) {
         paths = dice.pick(settings);
@@ -153,8 +145,7 @@ test.each(Array.from({ length: Number(process.env.ZNODE_SEEDS ?? 1) }, (_, at) =
       }
       const requests = commands.map((command) => ({ command, requestId: '' }));
       const batch = { ...batchFor(machine, requests), clock: clusterTime(step * 1_000), wallMs: WALL + step };
-      const applied = loaded.apply(batch, () => false);
-      expect(driver.apply(batch)).toEqual(applied);
+      const applied = driver.apply(batch);
       for (const { changes } of applied.changes) {
         expect(new Set(changes.map(({ current }) => current.key)).size).toBe(changes.length);
         for (const { current } of changes)

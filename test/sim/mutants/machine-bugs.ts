@@ -314,6 +314,35 @@ export const machineBugs: readonly Mutant[] = [
     },
   },
   {
+    name: 'open-release-kept-as-written',
+    plants: 'A running member keeps the release that it wrote, instead of parsing its record.',
+    why: 'An undefined field reserves its place, so a restarted member writes later records in another order.',
+    edits: [
+      {
+        file: 'src/core/machine/releases/table.ts',
+        find: 'if (this.level() >= since.derivedFromStored) this.load(version);\n    else this.track(release);',
+        replace: 'this.track(release);',
+      },
+    ],
+    seeds: 0,
+    unit: { test: 'test/core/machine/rebuild.long.test.ts', because: 'its analysis never suspends a release' },
+  },
+  {
+    name: 'recovery-left-to-the-next-entry',
+    plants: 'A service that recovers after expiry has run shortens its holds in the next entry.',
+    why: 'The set of changed services is not stored, so a member that restarts in between keeps the holds.',
+    edits: [
+      {
+        file: 'src/core/machine/background.ts',
+        find: '  if (parts.level >= since.sweptRecovery) parts.services.shortenRecoveredHolds(parts.clock);\n',
+        replace: '',
+      },
+      { file: 'src/core/machine/state-machine.ts', find: 'if (parts.level < since.sweptRecovery) ', replace: '' },
+    ],
+    seeds: 0,
+    unit: { test: 'test/core/machine/rebuild.long.test.ts', because: 'it has no znodes' },
+  },
+  {
     name: 'revision-goes-back-after-compaction',
     plants: 'A restarted member derives its current revision from the newest version on disk.',
     why: 'etcd #17780: a compaction may have dropped the newest version as a tombstone. Both the stored revision and the kept tombstone prevent this, so both are removed.',

@@ -123,7 +123,13 @@ test('caches a value after reading it from storage', () => {
 test('frees the cached value of a deleted key', () => {
   const journal = new Journal();
   const leases = new LeaseTable(journal, () => undefined);
-  const keys = new KeySpace({ read: () => unread() }, 100_000, leases, new ServiceTable(leases, () => 1, newEntryState), journal);
+  const keys = new KeySpace(
+    { read: () => unread() },
+    100_000,
+    leases,
+    new ServiceTable(leases, () => 1, newEntryState),
+    journal,
+  );
   keys.put(key('a'), new Uint8Array(1000), leaseId(''));
   keys.commit();
   const entry = present(keys.index.get(key('a')), 'the key is there');

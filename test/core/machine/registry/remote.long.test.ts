@@ -182,7 +182,7 @@ describe('a failover', () => {
   });
 });
 
-it.each([1, 2, 3, 4, 5])('agrees with a model and with a restarted member (seed %i)', (seed) => {
+it.each([1, 2, 3, 4, 5])('agrees with a model (seed %i)', (seed) => {
   const random = seededRandom(seed);
   const pick = <T>(items: readonly T[]) => present(items[Math.floor(random() * items.length)], 'there is a choice');
   const region = new Region();
@@ -194,9 +194,7 @@ it.each([1, 2, 3, 4, 5])('agrees with a model and with a restarted member (seed 
     // Any ID can change between local and remote.
     const fields = { origin: random() < 0.15 ? origin : undefined, status: pick(['UP', 'UP', 'UP', 'DRAINING']) };
     const command = random() < 0.8 ? register(id, fields, '', pick([5_000, 20_000])) : deregister(id);
-    const batch = batchFor(region.machine, [{ command, requestId: '' }]);
-    const { writes } = region.rebuilt().apply(batch, () => false);
-    expect(region.apply(batch).writes).toEqual(writes);
+    region.apply(batchFor(region.machine, [{ command, requestId: '' }]));
     region.advance(random() < 0.1 ? 6_000 : 1);
 
     const all = stored().map(({ value }) => JSON.parse(Buffer.from(value).toString()) as Record<string, unknown>);
@@ -331,31 +329,26 @@ describe('an evacuation', () => {
   const runs = [1, 2, 3].flatMap((seed) =>
     [since.evacuations, since.evacuationFallback].map((level) => ({ seed, level })),
   );
-  it.each(runs)(
-    'applies exactly while a copy serves, also after a restart (seed $seed, level $level)',
-    ({ seed, level }) => {
-      const random = seededRandom(seed);
-      const pick = <T>(items: readonly T[]) => present(items[Math.floor(random() * items.length)], 'there is a choice');
-      const region = new Region(level);
-      const ids = [...'abcde'];
-      for (let step = 0; step < 200; step++) {
-        const local = register(pick(ids), { status: 'UP' }, '', pick([5_000, day]));
-        const remote = register(pick(ids), { origin, status: pick(['UP', 'UP', 'DRAINING']) }, '', 5_000);
-        const evacuation = region.step(pick(['request', 'request', 'start', 'start', 'cancel', 'end']));
-        const command = pick([local, local, remote, deregister(pick(ids)), evacuation, evacuation]);
-        const batch = batchFor(region.machine, [{ command, requestId: '' }]);
-        const { writes } = region.rebuilt().apply(batch, () => false);
-        expect(region.apply(batch).writes).toEqual(writes);
-        region.advance(region.machine.clock + (random() < 0.15 ? pick([6_000, 6_000, 700_000]) : 1));
+  it.each(runs)('applies exactly while a copy serves (seed $seed, level $level)', ({ seed, level }) => {
+    const random = seededRandom(seed);
+    const pick = <T>(items: readonly T[]) => present(items[Math.floor(random() * items.length)], 'there is a choice');
+    const region = new Region(level);
+    const ids = [...'abcde'];
+    for (let step = 0; step < 200; step++) {
+      const local = register(pick(ids), { status: 'UP' }, '', pick([5_000, day]));
+      const remote = register(pick(ids), { origin, status: pick(['UP', 'UP', 'DRAINING']) }, '', 5_000);
+      const evacuation = region.step(pick(['request', 'request', 'start', 'start', 'cancel', 'end']));
+      const command = pick([local, local, remote, deregister(pick(ids)), evacuation, evacuation]);
+      region.apply(batchFor(region.machine, [{ command, requestId: '' }]));
+      region.advance(region.machine.clock + (random() < 0.15 ? pick([6_000, 6_000, 700_000]) : 1));
 
-        const all = ids.flatMap((id) => region.stored(id) ?? []);
-        const hasCopy = all.some(
-          (each) =>
-            each.origin && each.status === 'UP' && (each.health !== 'SUSPECT' || level < since.evacuationFallback),
-        );
-        const wanted = hasCopy && region.machine.evacuations.get('prod/w*')?.started ? 'DRAINING' : 'UP';
-        expect(all.filter((each) => !each.origin && each.status !== wanted)).toEqual([]);
-      }
-    },
-  );
+      const all = ids.flatMap((id) => region.stored(id) ?? []);
+      const hasCopy = all.some(
+        (each) =>
+          each.origin && each.status === 'UP' && (each.health !== 'SUSPECT' || level < since.evacuationFallback),
+      );
+      const wanted = hasCopy && region.machine.evacuations.get('prod/w*')?.started ? 'DRAINING' : 'UP';
+      expect(all.filter((each) => !each.origin && each.status !== wanted)).toEqual([]);
+    }
+  });
 });
