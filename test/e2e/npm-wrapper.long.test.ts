@@ -64,6 +64,7 @@ describe('killing npm stops', () => {
     // Unlike dash, bash replaces itself with the command.
     { line: 'npm start --script-shell bash', signal: 'SIGKILL' },
     { line: 'npm run outer', signal: 'SIGKILL' },
+    { line: 'npm run outer --script-shell bash', signal: 'SIGKILL' },
     { line: 'npx quorate member --name n1 --settings cluster.yml', signal: 'SIGTERM' },
   ] as const)('$line, with $signal', async ({ line, signal }) => {
     const project = await inProject(line, scripts);
@@ -95,6 +96,20 @@ describe('a cluster outlives npm', () => {
     project.npm.stdin?.end('\n');
     await project.expectStillRunning();
   });
+
+  // The shell replaces itself with the last command, which makes that npm the parent of the background job.
+  test.each(['npm run cluster & echo waiting; npm run wait', "sh -c 'quorate up & exec npm run wait'"])(
+    'if it is in the background of another npm: %s',
+    async (start) => {
+      const project = await inProject('npm start --script-shell bash', {
+        start,
+        cluster: 'quorate up',
+        wait: 'read line',
+      });
+      project.npm.stdin?.end('\n');
+      await project.expectStillRunning();
+    },
+  );
 
   test('after SIGHUP to the whole job, which nohup does not keep from npm', async () => {
     const project = await inProject('nohup npm start', scripts);

@@ -33,16 +33,27 @@ export function onNpmExit(listener: () => void): () => void {
  * prove nothing, because every descendant of a script inherits them.
  */
 function npmWrappers(): number[] {
-  const script = process.env.npm_lifecycle_script;
-  if (script === undefined || mayDetach(script) || !platform.hasSignals) return [];
+  /** The script that started the ancestors seen so far, if it is known. */
+  let script = process.env.npm_lifecycle_script;
+  if (script === undefined || !platform.hasSignals) return [];
   const ancestors: number[] = [];
   let count = 0;
   for (let pid = process.ppid; pid > 0; ) {
     const { parent = 0, command = '' } = describe(pid) ?? {};
     ancestors.push(pid);
     // npm sets its process title to a text such as "npm run demo".
-    if (command.startsWith('npm ')) count = ancestors.length;
-    else if (!shell.test(command) || mayDetach(command.replace(shell, ''))) break;
+    if (command.startsWith('npm ')) {
+      // bash and BusyBox replace themselves with their last command, so after `a & npm run b`, the parent of a is an
+      // npm that did not start it. That npm was then started by the same script.
+      const outerScript = scriptOf(pid);
+      if (script === undefined || script === outerScript || mayDetach(script)) break;
+      count = ancestors.length;
+      script = outerScript;
+    } else {
+      const text = command.replace(shell, '');
+      if (text === command || mayDetach(text)) break;
+      script ??= text;
+    }
     pid = parent;
   }
   return ancestors.slice(0, count);
@@ -50,8 +61,20 @@ function npmWrappers(): number[] {
 
 /** Returns true if a shell script may start a program that is meant to outlive it. A sourced file may do so too. */
 export function mayDetach(script: string): boolean {
-  const commands = script.replace(/'[^']*'|[<>]&/g, '').split(/&&|[;|(\n]/);
+  // An apostrophe that is escaped or in double quotes opens no string.
+  const commands = script.replace(/(\\.|"(?:\\.|[^"\\])*")|'[^']*'|[<>]&/g, '$1').split(/&&|[;|(\n]/);
   return commands.some((command) => /&|\b(?:nohup|setsid)\s|^\s*(?:\.|source)\s/.test(command));
+}
+
+/** Returns the npm script that a process was started by. Returns undefined if there is none, or it cannot be read. */
+function scriptOf(pid: number): string | undefined {
+  const prefix = 'npm_lifecycle_script=';
+  try {
+    const variables = platform.hasProcFs ? readFileSync(`/proc/${pid}/environ`, 'utf8').split('\0') : [];
+    return variables.find((variable) => variable.startsWith(prefix))?.slice(prefix.length);
+  } catch {
+    return undefined;
+  }
 }
 
 function describe(pid: number): { parent: number | undefined; command: string | undefined } | undefined {

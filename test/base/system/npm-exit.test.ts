@@ -15,6 +15,7 @@ it.each([
   'quorate up > log 2>&1 & npm test',
   // For dash, this is a background command and a redirection.
   'quorate up &> log',
+  `echo "it's starting"; quorate up & echo "it's up"`,
   'nohup quorate up',
   'PORT=1 /usr/bin/setsid quorate up',
   'cd cluster && . ./start.sh',
