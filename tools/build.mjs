@@ -135,8 +135,42 @@ function listPublishedFiles() {
 }
 
 async function node(...line) {
-  const [code] = await once(spawn(process.execPath, line, { stdio: 'inherit' }), 'exit');
+  // Without a package, a step fails with a stack trace that only hides the cause.
+  const stdio = missingPackages().length > 0 ? 'ignore' : 'inherit';
+  const [code] = await once(spawn(process.execPath, line, { stdio }), 'exit');
   if (code !== 0) throw new Error(`${line[0]} failed`);
+}
+
+/** Returns the packages of the lock file that every installation has, with their paths. */
+function lockedPackages() {
+  const { packages } = JSON.parse(readFileSync('package-lock.json', 'utf8'));
+  return Object.entries(packages)
+    .filter(([place, { optional, devOptional, peer }]) => place !== '' && !optional && !devOptional && !peer)
+    .map(([place, { version, dev }]) => ({
+      name: place.split('node_modules/').at(-1),
+      file: `${place}/package.json`,
+      version,
+      dev,
+    }));
+}
+
+function missingPackages() {
+  return lockedPackages().filter(({ file }) => !existsSync(file));
+}
+
+/** Describes how node_modules differs from the lock file, as it may after `git pull`. */
+function installationProblem() {
+  const [missing] = missingPackages();
+  if (missing) return `the package ${missing.name} is not installed`;
+  const other = lockedPackages().find(({ file, version }) => JSON.parse(readFileSync(file)).version !== version);
+  return other && `the package ${other.name} is not at version ${other.version}`;
+}
+
+function fail(message) {
+  const problem = installationProblem();
+  const advice = problem && `${problem}. Run \`npm ci\`, then try again.`;
+  console.error(`error: ${missingPackages().length > 0 ? advice : [message, advice].filter(Boolean).join('; ')}`);
+  process.exit(1);
 }
 
 function filesIn(...places) {
@@ -181,10 +215,9 @@ const build = memoize(async (name) => {
 
 process.chdir(root);
 const { values, positionals: named } = parseArgs({ options: { force: { type: 'boolean' } }, allowPositionals: true });
+// The program loads these at run time, so no step need fail without them.
+if (missingPackages().some(({ dev }) => !dev)) fail();
 // After a failure, let the other steps finish, so that they do not write into the next build.
 const results = await Promise.allSettled((named.length > 0 ? named : Object.keys(steps)).map(build));
 const failure = results.find(({ status }) => status === 'rejected');
-if (failure) {
-  console.error(`error: ${failure.reason.message}`);
-  process.exit(1);
-}
+if (failure) fail(failure.reason.message);
