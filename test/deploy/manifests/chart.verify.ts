@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { parse, parseAllDocuments } from 'yaml';
+import { missingAllocatorVariables } from '../../../src/base/system/allocator.js';
 import { parseSettings } from '../../../src/member/settings/settings.js';
 import { Page, root } from '../../docs/page.js';
 import { succeed } from '../podman.js';
@@ -49,6 +50,16 @@ test.each(['services.yaml', 'statefulset.yaml', 'disruption-budget.yaml'])('%s m
 
 test('cluster.yml matches the chart', async () => {
   await expect(header + (await settingsOf())).toMatchFileSnapshot(plain('cluster.yml'));
+});
+
+test.each([512, 1_791, 1_792])("a member with %i MiB gets malloc's variables if it needs them", async (memoryMiB) => {
+  const own = { name: 'MALLOC_ARENA_MAX', value: '4' };
+  for (const env of [[], [own]]) {
+    const missing = missingAllocatorVariables(env.length > 0 ? { [own.name]: own.value } : {}, memoryMiB * 1024 ** 2);
+    const expected = [...env, ...Object.entries(missing).map(([name, value]) => ({ name, value }))];
+    const all: (typeof own)[] = podIn(await render('statefulset.yaml', { memoryMiB, env })).containers[0].env;
+    expect(new Set(all.filter(({ name }) => name.startsWith('MALLOC_')))).toEqual(new Set(expected));
+  }
 });
 
 test('xds opens the port on every member and advertises the Service', async () => {

@@ -94,6 +94,15 @@ spec:
             # The heap is 60% of the memory limit below.
             - name: NODE_OPTIONS
               value: --max-old-space-size={{ div (mul .Values.memoryMiB 6) 10 }}
+            {{- if lt (int .Values.memoryMiB) 1792 }}
+            # A small member would otherwise execute itself again to set these.
+            {{- $malloc := dict "MALLOC_MMAP_THRESHOLD_" "131072" "MALLOC_TRIM_THRESHOLD_" "2097152" "MALLOC_ARENA_MAX" "2" }}
+            {{- range .Values.env }}{{ $_ := unset $malloc .name }}{{ end }}
+            {{- range $name, $value := $malloc }}
+            - name: {{ $name }}
+              value: {{ quote $value }}
+            {{- end }}
+            {{- end }}
             # New pods need this token to join when authentication is enabled.
             - name: QUORATE_TOKEN
               valueFrom: { secretKeyRef: { name: {{ quote .Values.secrets.join }}, key: token, optional: true } }
