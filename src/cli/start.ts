@@ -13,7 +13,10 @@ else installSignalHandlers();
 async function start(): Promise<void> {
   const { processTerminal } = await import('../terminal/terminal.js');
   const { run } = await import('./program.js');
-  process.exitCode = await run(line, processTerminal());
+  const { areStandardStreamsLog, exitAfterLogs } = await import('../base/system/log-output.js');
+  const exitCode = await run(line, processTerminal());
+  if (areStandardStreamsLog()) await exitAfterLogs(exitCode);
+  process.exitCode = exitCode;
 }
 
 // Mimics Node's exit code for an unsettled top-level await, so a command that never completes does not exit with 0.

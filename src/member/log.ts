@@ -1,7 +1,7 @@
 /** The process logger, which writes JSON lines or human-readable text. */
-import { isatty } from 'node:tty';
-import { pino, stdSerializers, stdTimeFunctions } from 'pino';
+import { type Logger, pino, stdSerializers, stdTimeFunctions } from 'pino';
 import type { Log } from '../base/log.js';
+import { droppedLinesMessage, LogOutput } from '../base/system/log-output.js';
 import { escapeTerminalControls } from '../base/text/control-characters.js';
 import { prettyFormatter } from './pretty-log.js';
 
@@ -23,26 +23,13 @@ export interface ProcessLog extends Log {
   close(): Promise<void>;
 }
 
-/** How long close() waits for a stalled reader. */
-const closeMs = 1_000;
-
 /**
- * Creates the logger. Lines are written asynchronously and flushed on exit. No worker thread is used, because a line
- * that explains a crash must not depend on another thread.
+ * Creates the logger. No worker thread is used, because a line that explains a crash must not depend on another thread.
  */
 export function createLog({ level, format, name, role = 'member', fd = 1 }: LogOptions): ProcessLog {
-  const isTerminal = isatty(fd);
-  const file = pino.destination({ fd, sync: false });
-  let state: 'open' | 'closing' | 'unread' = 'open';
-  file.on('error', (error: NodeJS.ErrnoException) => {
-    if (error.code === 'EIO' && isTerminal) {
-      // The terminal has closed, which the SIGHUP handler deals with. Discard all further output, even at exit.
-      Object.assign(file, { write: () => true, flushSync: () => {} });
-      state = 'unread';
-    } else if (error.code !== 'EPIPE' && state === 'open') throw error;
-  });
+  const file = new LogOutput(fd, (lines) => logger[level === 'error' ? level : 'warn']({ lines }, droppedLinesMessage));
   const isPretty = format === 'pretty' || (format === 'auto' && fd === 1 && process.stdout.isTTY === true);
-  const logger = pino(
+  const logger: Logger = pino(
     {
       level,
       base: { [role]: name },
@@ -59,26 +46,11 @@ export function createLog({ level, format, name, role = 'member', fd = 1 }: LogO
     info: (fields, message) => logger.info(fields, message),
     warn: (fields, message) => logger.warn(fields, message),
     error: (fields, message) => logger.error(fields, message),
-    close: () =>
-      new Promise((resolve) => {
-        if (state === 'unread') {
-          resolve();
-          return;
-        }
-        state = 'closing';
-        const timer = setTimeout(resolve, closeMs);
-        const done = () => {
-          clearTimeout(timer);
-          resolve();
-        };
-        // An error means that the reader is gone, so there is nowhere to report it.
-        file.once('close', done).once('finish', done).once('error', done);
-        file.end();
-      }),
+    close: () => file.close(),
   };
 }
 
-function prettyStream(file: { write(line: string): unknown }, fd: number): { write(line: string): void } {
+function prettyStream(file: LogOutput, fd: number): { write(line: string): void } {
   const format = prettyFormatter(fd === 1 && process.stdout.isTTY === true);
-  return { write: (line) => void file.write(format(line)) };
+  return { write: (line) => file.write(format(line)) };
 }

@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs';
 import { userInfo } from 'node:os';
 import path from 'node:path';
 import { packageFile } from '../base/package.js';
+import { treatStandardStreamsAsLog } from '../base/system/log-output.js';
 import { onFirstTerminationSignal } from '../base/system/termination-signals.js';
 import { shellWord } from '../base/text/shell-word.js';
 
@@ -39,6 +40,8 @@ export interface Terminal {
   interrupted(onSentHangup?: () => void): AbortSignal;
   /** By default, a command exits with 0 once nobody reads its output. Call this if the exit code is its real result. */
   outliveOutput?(): void;
+  /** Declares that stdout and stderr are only a log, so the command keeps working if they cannot be written. */
+  treatOutputAsLog?(): void;
 }
 
 /** Prints a suggested next step, but only in a terminal. */
@@ -91,6 +94,7 @@ export function processTerminal(): Terminal {
     outliveOutput() {
       outlivesOutput = true;
     },
+    treatOutputAsLog: treatStandardStreamsAsLog,
     interrupted(onSentHangup) {
       if (interrupt) return interrupt.signal;
       const controller = new AbortController();

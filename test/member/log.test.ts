@@ -1,4 +1,4 @@
-import { mkdtempSync, openSync, readFileSync, rmSync } from 'node:fs';
+import { closeSync, mkdtempSync, openSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
@@ -23,11 +23,11 @@ describe('createLog', () => {
 
   /** Returns the file's contents right after close(), as at a fatal exit. */
   async function written(options: Partial<LogOptions>, write = writeSamples): Promise<string> {
-    // The log closes this descriptor.
     const fd = openSync(path.join(directory, 'log'), 'w');
     const log = createLog({ level: 'info', format: 'auto', name: 'n1', fd, ...options });
     write(log);
     await log.close();
+    closeSync(fd);
     return readFileSync(path.join(directory, 'log'), 'utf8');
   }
 

@@ -33,6 +33,8 @@ export const platform = {
   timerSlackMs: isWindows ? 17 : 3,
   /** glibc's malloc reads settings from the environment. Other C libraries on Linux ignore them. */
   hasMallocVariables: isLinux,
+  /** A Windows console needs Node's own stream, which converts UTF-8 and escape sequences. */
+  writesTerminalsAsFiles: !isWindows,
   nohupRedirectsStdin: isLinux,
   defaultEditor: isWindows ? 'notepad' : 'vi',
   urlOpener: isWindows ? 'explorer' : process.platform === 'darwin' ? 'open' : 'xdg-open',

@@ -4,7 +4,6 @@
  * action would.
  */
 
-import { writeSync } from 'node:fs';
 import { constants } from 'node:os';
 import { classifyHangup, releaseClosedTerminal } from './hangup.js';
 import { onNpmExit } from './npm-exit.js';
@@ -66,11 +65,7 @@ export function requestTermination(): void {
 }
 
 function onNpmGone(): void {
-  try {
-    writeSync(2, 'stopping, because the npm process that ran this command has exited\n');
-  } catch {
-    // The reader has gone with npm.
-  }
+  process.stderr.write('stopping, because the npm process that ran this command has exited\n');
   requestTermination();
 }
 

@@ -2,6 +2,7 @@ import { hostname } from 'node:os';
 import path from 'node:path';
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import { type Address, isHost, isLoopback, isUnspecified } from '../../base/settings/address.js';
+import { exitAfterLogs } from '../../base/system/log-output.js';
 import { warnIfOrphansLeak } from '../../base/system/orphans.js';
 import { checkNodeName } from '../../core/model/validate.js';
 import type { LogOptions } from '../../member/log.js';
@@ -80,6 +81,7 @@ Examples:
         command.error(
           'error: --http has no TLS, and whoever connects to it acts as this host: use a loopback address, or add --insecure',
         );
+      terminal.treatOutputAsLog?.();
       // Loaded lazily to keep other commands fast.
       const { runAgent } = await import('../../programs/agent/agent.js');
       const { ownAddress } = await import('../../programs/run/own-address.js');
@@ -107,9 +109,8 @@ Examples:
           return exitCodeOf(error);
         },
       );
-      await log.close();
       // Blocking queries and open ports would keep the process alive.
-      process.exit(exitCode);
+      await exitAfterLogs(exitCode);
     });
 }
 

@@ -4,6 +4,7 @@ import { ExitCode, FatalError } from '../../base/errors.js';
 import { formatAddress } from '../../base/settings/address.js';
 import { restartWithAllocatorVariables } from '../../base/system/allocator.js';
 import { drainFileRequests, killUnlessExiting } from '../../base/system/exit.js';
+import { exitAfterLogs } from '../../base/system/log-output.js';
 import { isSupervised } from '../../base/system/parent-channel.js';
 import { requestTermination } from '../../base/system/termination-signals.js';
 import type { Credentials, TlsOptions } from '../../client/index.js';
@@ -11,6 +12,7 @@ import { loadSettings } from '../../member/settings/settings.js';
 import type { MemberStart } from '../../member/start-member.js';
 import { givenCredentials } from '../../terminal/call.js';
 import { address, endpoints, filePath, size } from '../../terminal/parse.js';
+import type { Terminal } from '../../terminal/terminal.js';
 
 interface Options {
   readonly name: string | undefined;
@@ -32,7 +34,7 @@ interface Options {
 }
 
 /** `quorate member`: runs one member in this process. */
-export function memberCommand(): Command {
+export function memberCommand(terminal: Terminal): Command {
   return new Command('member')
     .description('run one cluster member (a Quorate server) in the foreground')
     .option('--name <name>', 'name of the member in the settings file, or a new name with --join')
@@ -96,6 +98,7 @@ Examples:
       if (joinFile === undefined && name === undefined)
         command.error("error: required option '--name <name>' not specified");
       restartWithAllocatorVariables();
+      terminal.treatOutputAsLog?.();
       stopWithParent();
       // Loaded lazily to keep other commands fast.
       const { runMember } = await import('../../member/start-member.js');
@@ -108,7 +111,7 @@ Examples:
       // An orderly stop does not wait for the disks of the audit log and the backups.
       if (exitCode === ExitCode.OK && !(await drainFileRequests())) killUnlessExiting();
       // A failed member may leave open ports and timers, which would keep the process alive.
-      process.exit(exitCode);
+      await exitAfterLogs(exitCode);
     });
 }
 

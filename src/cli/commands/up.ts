@@ -58,6 +58,7 @@ Examples:
 }
 
 async function up(named: string | undefined, terminal: Terminal): Promise<void> {
+  terminal.treatOutputAsLog?.();
   const interrupted = terminal.interrupted(() => {});
   const file = named ?? defaultSettingsFile;
   if (named === undefined && !existsSync(file)) {

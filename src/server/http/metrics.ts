@@ -4,6 +4,7 @@ import { performance } from 'node:perf_hooks';
 import type { ClientCertificateFacts, TokenFacts } from '../../base/conditions/credentials.js';
 import type { MemberId } from '../../base/ids.js';
 import { KNOWN_LEVEL } from '../../base/levels.js';
+import { droppedLogLines } from '../../base/system/log-output.js';
 import { countOpenFiles, openFilesLimit } from '../../base/system/open-files.js';
 import { need } from '../../core/model/grant.js';
 import type { Connections } from '../../net/connections/connections.js';
@@ -88,6 +89,11 @@ function addProcess(page: MetricsPage, openFiles: number | undefined): void {
   page.counter('quorate_event_loop_busy_seconds_total', 'Total time in seconds that the event loop was busy.', [
     [{}, busy],
   ]);
+  page.counter(
+    'quorate_log_dropped_lines_total',
+    'Total number of log lines dropped because the log could not be written.',
+    [[{}, droppedLogLines()]],
+  );
 }
 
 function addMember(page: MetricsPage, calls: Calls, diskBytes: number): void {

@@ -40,6 +40,7 @@ Examples:
       const { name, namespace: namespaces, secrets: fillsSecrets, importNetwork: importNetworks, listen } = options;
       const cluster = callSettings(command, terminal);
       const apiServer = apiServerOf(options, terminal);
+      terminal.treatOutputAsLog?.();
       // Loaded lazily to keep other commands fast.
       const { runSync } = await import('../../../programs/kubernetes/sync.js');
       const { createLog } = await import('../../../member/log.js');

@@ -38,6 +38,7 @@ Examples:
       const { name, services: patterns, exclude: excluded, always, listen } = options;
       const cluster = callSettings(command, terminal);
       const source = await contextSettings(options.sourceContext, command, terminal);
+      terminal.treatOutputAsLog?.();
       // Loaded lazily to keep other commands fast.
       const { runSync } = await import('../../../programs/region/sync.js');
       const { createLog } = await import('../../../member/log.js');
