@@ -3,6 +3,7 @@
  * after a burst of large writes hold over 100 MiB. With these, large buffers go back to the kernel, at the cost of page
  * faults. They can only be set in the environment, before the process starts.
  */
+import { readdirSync, readFileSync } from 'node:fs';
 import { availableMemory, fullSizeMemoryBytes } from './memory.js';
 import { platform } from './platform.js';
 
@@ -23,17 +24,32 @@ export function missingAllocatorVariables(
 
 /**
  * Replaces this process with one that has the missing variables, under the same process ID. Returns instead if none are
- * missing, if Node.js is older than 22.15, or if the member needs a file descriptor that would be closed.
+ * missing, if Node.js is older than 22.15, or if the member needs a file descriptor that would be closed. Call it before
+ * installing signal handlers, because a signal that they have caught but not yet handled would be lost.
  */
 export function restartWithAllocatorVariables(): void {
+  const { execve } = process as { execve?(file: string, args: string[], env: NodeJS.ProcessEnv): never };
+  if (!execve) return;
   const missing = missingAllocatorVariables();
   if (Object.keys(missing).length === 0) return;
   const words = [...process.argv, ...Object.values(process.env)].join(' ');
-  if (process.channel || /\/(dev|proc\/self)\/fd\//.test(words)) return;
-  const { execve } = process as { execve?(file: string, args: string[], env: NodeJS.ProcessEnv): never };
-  execve?.(process.execPath, [process.argv0, ...process.execArgv, ...process.argv.slice(1)], {
+  if (process.channel || /\/(dev|proc\/self)\/fd\//.test(words) || holdsFileLock()) return;
+  execve(process.execPath, [process.argv0, ...process.execArgv, ...process.argv.slice(1)], {
     ...process.env,
     ...missing,
+  });
+}
+
+/** Whether this process has inherited a lock, as from flock(1). See proc_pid_fdinfo(5). */
+function holdsFileLock(): boolean {
+  if (!platform.hasProcFs) return false;
+  return readdirSync('/proc/self/fd').some((fd) => {
+    try {
+      return /^lock:/m.test(readFileSync(`/proc/self/fdinfo/${fd}`, 'latin1'));
+    } catch {
+      // The list includes the descriptor that it was read through, which is closed by now.
+      return false;
+    }
   });
 }
 

@@ -2,7 +2,6 @@ import { isIP } from 'node:net';
 import { Command, InvalidArgumentError, Option } from 'commander';
 import { ExitCode, FatalError } from '../../base/errors.js';
 import { formatAddress } from '../../base/settings/address.js';
-import { restartWithAllocatorVariables } from '../../base/system/allocator.js';
 import { drainFileRequests, killUnlessExiting } from '../../base/system/exit.js';
 import { exitAfterLogs } from '../../base/system/log-output.js';
 import { isSupervised } from '../../base/system/parent-channel.js';
@@ -97,7 +96,6 @@ Examples:
       const { name, join, joinFile } = options;
       if (joinFile === undefined && name === undefined)
         command.error("error: required option '--name <name>' not specified");
-      restartWithAllocatorVariables();
       terminal.treatOutputAsLog?.();
       stopWithParent();
       // Loaded lazily to keep other commands fast.

@@ -42,6 +42,23 @@ function runCommand(line: readonly string[]): void {
   runBundle(entryChunk, cache, { require: requireLazily, globals: { performance: clock, WebAssembly: undefined } });
 }
 
+function configureAllocator(): void {
+  const allocator: typeof import('../../base/system/allocator.js') = require('../../base/system/allocator.js');
+  allocator.restartWithAllocatorVariables();
+}
+
+/**
+ * Catches termination signals while `load` installs the real handlers, which then receive them. The kernel would drop
+ * them for PID 1.
+ */
+function withSignalsDeferred(load: () => void): void {
+  const signals = ['SIGINT', 'SIGTERM', 'SIGHUP'];
+  const defer = () => {};
+  for (const signal of signals) process.on(signal, defer);
+  load();
+  for (const signal of signals) process.off(signal, defer);
+}
+
 function runMember(): void {
   const { subscribe }: typeof import('node:diagnostics_channel') = require('node:diagnostics_channel');
   const { cachedDataVersionTag }: typeof import('node:v8') = require('node:v8');
@@ -63,5 +80,7 @@ function cacheName(line: readonly string[]): string {
 }
 
 const line = process.argv.slice(2);
-if (line[0] === 'member') runMember();
+// Options may precede the command. If the word turns out to be an argument, the restart only costs time.
+if (line[0] === 'member' || (line[0]?.startsWith('-') && line.includes('member'))) configureAllocator();
+if (line[0] === 'member') withSignalsDeferred(runMember);
 else runCommand(line);
