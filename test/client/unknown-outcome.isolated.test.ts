@@ -1,4 +1,5 @@
 /** The error of a write says whether it may have been applied. */
+import { setTimeout as delay } from 'node:timers/promises';
 import { status } from '@grpc/grpc-js';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { Code, QuorateError, type Reason } from '../../src/base/errors.js';
@@ -9,12 +10,14 @@ import { exitCodeOf } from '../../src/terminal/exit-codes.js';
 import {
   clusterService,
   configService,
+  keyService,
   registryService,
   schemaService,
   secretService,
   undoService,
 } from '../../src/wire/proto/gen/quorate.js';
 import type { Method } from '../../src/wire/proto/schema.js';
+import { runCli } from '../cli/run-cli.js';
 import { until } from '../support/until.js';
 import { freezeTime } from '../support/virtual-time.js';
 import { FakeCluster } from './fake-server.js';
@@ -79,6 +82,28 @@ describe('if the response is lost and the members stay down', () => {
         dryRun ? call.respond({ exists: true }) : killAll(),
       );
     expect((await failure(client().config.removeNamespace('prod'))).reason).toBe('OUTCOME_UNKNOWN');
+  });
+
+  it('the CLI reports OUTCOME_UNKNOWN, with the exit code of an outage', async () => {
+    freezeTime();
+    let isLost = false;
+    cluster.member(0).onUnary(keyService.put, () => {
+      killAll();
+      isLost = true;
+    });
+    const ran = runCli('kv put a x', { endpoints: cluster.member(0).address });
+    await until('the member has the write', () => isLost);
+    let result: Awaited<typeof ran> | undefined;
+    void ran.then((ended) => (result = ended));
+    // Small steps, so that no attempt looks unresponsive.
+    while (!result) {
+      vi.advanceTimersByTime(250);
+      await delay(1);
+    }
+    expect(result).toMatchObject({
+      code: 5,
+      errors: expect.stringMatching(/may have been applied +\(OUTCOME_UNKNOWN\)/),
+    });
   });
 
   it('a registration with retryInBackground continues', async () => {

@@ -33,6 +33,7 @@ describe.each(transports)('%s', (_name, openTransport) => {
     });
     expect(await call(open(address.replace('127.0.0.1', 'localhost')))).toEqual(hello);
     expect(seen).toMatchObject({
+      ':authority': address.replace('127.0.0.1', 'localhost'),
       ':path': '/s/m',
       authorization: 'Bearer x',
       'grpc-timeout': expect.stringMatching(/^\d{5}m$/),
@@ -140,6 +141,7 @@ describe.each(transports)('%s', (_name, openTransport) => {
     const own = { ca: ca.cert, cert, key };
     const address = await serve(echo, createSecureServer({ ...(await memberTexts(ca, 'n1')), requestCert: true }));
     expect(await call(open(address, own))).toEqual(hello);
+    expect(await call(open(address.replace('127.0.0.1', 'localhost'), own))).toEqual(hello);
     expect((await failing(call(open(address, { ...own, ca: other.cert })))).details).toMatch(/certificate/);
     const unnamed = address.replace('127.0.0.1', '[::ffff:7f00:1]');
     expect((await failing(call(open(unnamed, own)))).details).toMatch(/does not match|EAFNOSUPPORT|ENETUNREACH/);
