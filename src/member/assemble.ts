@@ -106,13 +106,13 @@ export async function assemble(context: MemberContext): Promise<ComponentRunner>
   const mirror = new InstanceMirror(replica);
   const instances = new ServiceIndex(replica, mirror);
   const isConnected = (member: MemberId) => replica.isActivePeer(member);
-  const isCurrentReplica = (member: MemberId): boolean => api.calls.balancer.isCurrentReplica(member);
+  const isInSyncReplica = (member: MemberId): boolean => api.calls.balancer.isInSyncReplica(member);
   const checks = new HealthChecks({
     replica,
     instances: mirror,
     isConnected,
     hasOldPeer: () => replica.hasPeerWithoutReports,
-    isCurrentReplica,
+    isInSyncReplica,
     log,
     probes,
     targets: settings.checks,

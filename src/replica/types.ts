@@ -167,7 +167,7 @@ export interface Replica {
   readonly eraId: number;
   /** Set by server/balance while this member has more than its share of the clients. Response headers report it. */
   hasExcessClients?: boolean;
-  /** Set by server/call/freshness while this member is stale: when it last was current, in performance.now() time. */
+  /** Set by server/call/freshness while this member is stale: when it last was fresh, in performance.now() time. */
   staleSinceMs?: number | undefined;
   /**
    * This member's applied state. Do not keep a reference across turns, because installing a Raft snapshot replaces it.

@@ -61,17 +61,17 @@ export class ClientBalancer {
     return this.lag.isLagging;
   }
 
-  /** The members that clients should spread over: this one, the voters, and the read replicas that are current, unless they have stepped aside. */
+  /** The members that clients should spread over: this one, the voters, and the read replicas that are in sync, unless they have stepped aside. */
   get servingMembers(): MemberInfo[] {
     const { members, memberId } = this.replica;
     return members.filter(
       ({ id, learner }) =>
-        (!learner || id === memberId || this.isCurrentReplica(id)) && !this.replica.hasSteppedAside(id),
+        (!learner || id === memberId || this.isInSyncReplica(id)) && !this.replica.hasSteppedAside(id),
     );
   }
 
   /** Returns true if the member is a read replica that has recently confirmed that it keeps up. */
-  isCurrentReplica(id: MemberId): boolean {
+  isInSyncReplica(id: MemberId): boolean {
     if (!this.memberOf(id)?.readReplica) return false;
     if (id === this.replica.memberId) return this.report().isHealthy;
     const report = this.reports.get(id);
@@ -81,9 +81,9 @@ export class ClientBalancer {
   report(): Report {
     const { replica } = this;
     const { leader, recovering, appliedIndex } = replica.status();
-    const isCurrent = this.memberOf(replica.memberId)?.learner ? this.lag.isCurrent : leader !== undefined;
+    const isInSync = this.memberOf(replica.memberId)?.learner ? this.lag.isInSync : leader !== undefined;
     const isHealthy =
-      isCurrent && !recovering && !replica.differsFromMajority && !replica.hasSteppedAside() && !this.isStopped;
+      isInSync && !recovering && !replica.differsFromMajority && !replica.hasSteppedAside() && !this.isStopped;
     return { clients: this.clients.size, appliedIndex, isHealthy };
   }
 

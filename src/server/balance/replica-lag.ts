@@ -12,7 +12,7 @@ export class ReplicaLag {
   /** True if the replica must not serve clients. */
   isLagging = false;
   /** True if the replica may be given more clients and its share of the health checks. */
-  isCurrent = false;
+  isInSync = false;
   /** When the newest confirmed barrier started. Undefined while this member is not a read replica. */
   private confirmedAt: number | undefined;
   private promptRounds = 0;
@@ -31,7 +31,7 @@ export class ReplicaLag {
     if (this.confirmedAt === undefined || isLeaderless) this.confirmedAt = now;
     if (now - this.confirmedAt > limits.replicaLagMs) {
       this.isLagging = true;
-      this.isCurrent = false;
+      this.isInSync = false;
     }
     this.replica.readBarrier(now + limits.replicaLagMs, (error) => this.onBarrier(now, error === undefined));
   }
@@ -39,7 +39,7 @@ export class ReplicaLag {
   /** Call when this member is not a read replica. */
   reset(): void {
     this.isLagging = false;
-    this.isCurrent = false;
+    this.isInSync = false;
     this.confirmedAt = undefined;
     this.promptRounds = 0;
   }
@@ -51,6 +51,6 @@ export class ReplicaLag {
     this.promptRounds = isPrompt ? this.promptRounds + 1 : 0;
     if (this.promptRounds < roundsToRecover) return;
     this.isLagging = false;
-    this.isCurrent = true;
+    this.isInSync = true;
   }
 }

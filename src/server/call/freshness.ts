@@ -1,5 +1,5 @@
 /**
- * Tracks whether this member's state is current, and how old it is otherwise. Service discovery falls back to local
+ * Tracks whether this member's state is fresh, and how old it is otherwise. Service discovery falls back to local
  * state when the member is cut off, because an old list with its true age is better than none.
  */
 import type { QuorateError } from '../../base/errors.js';
@@ -10,14 +10,14 @@ export interface FreshnessOptions {
   readonly electionMs: number;
   /** The age of the stored state when the member started. */
   readonly ageAtStartMs: number;
-  /** Called with the age when the member is cut off, and with 0 when it is current again. */
+  /** Called with the age when the member is cut off, and with 0 when it is fresh again. */
   readonly onChange?: (staleMs: number) => void;
 }
 
 /** Bounds the addresses that `shouldRedirect` remembers. */
 const maxRedirected = 10_000;
 
-/** Returns 0 while the member is current, and otherwise the time since it last was. */
+/** Returns 0 while the member is fresh, and otherwise the time since it last was. */
 export function staleMsOf({ staleSinceMs }: Pick<Replica, 'staleSinceMs'>): number {
   return staleSinceMs === undefined ? 0 : Math.max(1, Math.round(performance.now() - staleSinceMs));
 }
@@ -29,7 +29,7 @@ export class Freshness {
   private contactAt = 0;
   private checkedAt = 0;
   private wasLeader = false;
-  private hasBeenCurrent = false;
+  private hasBeenFresh = false;
   private hasLostContact = false;
   private isReported = false;
   private confirmation: Waiting | undefined;
@@ -63,7 +63,7 @@ export class Freshness {
     this.contactAt = this.checkedAt = performance.now();
     this.replica.staleSinceMs = this.contactAt - this.options.ageAtStartMs;
     // A leader has every committed entry.
-    if (this.replica.status().role === 'leader') this.onCurrent();
+    if (this.replica.status().role === 'leader') this.onFresh();
     else this.confirm();
   }
 
@@ -85,7 +85,7 @@ export class Freshness {
     else if (this.wasLeader) this.contactAt -= this.options.electionMs;
     this.wasLeader = role === 'leader';
     // A member that has just started may be far behind a healthy cluster that it has not reached yet.
-    const graceMs = this.hasBeenCurrent ? limitMs : Math.max(limitMs, limits.staleAfterStartMs);
+    const graceMs = this.hasBeenFresh ? limitMs : Math.max(limitMs, limits.staleAfterStartMs);
     this.hasLostContact = now - this.contactAt > graceMs || (leader === undefined && this.isQuorumLost);
     if (this.hasLostContact) replica.staleSinceMs ??= this.contactAt;
     if (replica.staleSinceMs !== undefined && !this.confirmation) this.confirm();
@@ -114,7 +114,7 @@ export class Freshness {
 
   /**
    * For clients that cannot see a response's age and change members only after an error. Returns true if the client
-   * should get an error, because another member may be current. If it comes back, it has found none, and is served.
+   * should get an error, because another member may be fresh. If it comes back, it has found none, and is served.
    */
   shouldRedirect(client: string): boolean {
     if (!this.isCutOff || this.isQuorumLost) return false;
@@ -141,16 +141,16 @@ export class Freshness {
     const barrier = this.replica.readBarrier(performance.now() + limits.defaultDeadlineMs, (error) => {
       isDone = true;
       this.confirmation = undefined;
-      if (!error) this.onCurrent();
+      if (!error) this.onFresh();
     });
     if (!isDone) this.confirmation = barrier;
   }
 
-  private onCurrent(): void {
-    if (this.isReported || !this.hasBeenCurrent) this.options.onChange?.(0);
+  private onFresh(): void {
+    if (this.isReported || !this.hasBeenFresh) this.options.onChange?.(0);
     this.replica.staleSinceMs = undefined;
     this.contactAt = performance.now();
-    this.hasBeenCurrent = true;
+    this.hasBeenFresh = true;
     this.hasLostContact = false;
     this.isReported = false;
     this.redirectedAt.clear();

@@ -26,20 +26,20 @@ function rounds(count: number, delayMs: number, isLeaderless = false): void {
 
 test('a replica takes work after three prompt barriers, and keeps it through a short delay', () => {
   rounds(2, 0);
-  expect(lag).toMatchObject({ isCurrent: false, isLagging: false });
+  expect(lag).toMatchObject({ isInSync: false, isLagging: false });
   rounds(1, 0);
   rounds(20, 3_000);
-  expect(lag).toMatchObject({ isCurrent: true, isLagging: false });
+  expect(lag).toMatchObject({ isInSync: true, isLagging: false });
 });
 
 test('a replica that lags stops serving until it keeps up again', () => {
   rounds(3, 0);
   rounds(6, Number.POSITIVE_INFINITY);
-  expect(lag).toMatchObject({ isCurrent: false, isLagging: true });
+  expect(lag).toMatchObject({ isInSync: false, isLagging: true });
   rounds(20, 3_000);
   expect(lag.isLagging).toBe(true);
   rounds(3, 0);
-  expect(lag).toMatchObject({ isCurrent: true, isLagging: false });
+  expect(lag).toMatchObject({ isInSync: true, isLagging: false });
 });
 
 test('a replica keeps its clients while the voters have no leader either', () => {

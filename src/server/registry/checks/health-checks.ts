@@ -48,7 +48,7 @@ export interface HealthChecksOptions {
   /** Returns true if a peer's version would not take over this member's checks while it catches up. */
   readonly hasOldPeer?: () => boolean;
   /** Returns true if the given learner is a read replica that keeps up, and so shares the checks. */
-  readonly isCurrentReplica?: (member: MemberId) => boolean;
+  readonly isInSyncReplica?: (member: MemberId) => boolean;
   readonly log: Log;
   /** Maximum number of concurrent probes. */
   readonly probes?: number;
@@ -101,7 +101,7 @@ export class HealthChecks implements CheckCatalogListener {
 
   constructor(private readonly options: HealthChecksOptions) {
     this.clock = options.clock ?? systemClock;
-    const { replica, isConnected, isCurrentReplica } = options;
+    const { replica, isConnected, isInSyncReplica } = options;
     const boundary = replica.faults.boundary('health-checks');
     const policy = new TargetPolicy(options.targets ?? {});
     this.pool = { boundary };
@@ -115,7 +115,7 @@ export class HealthChecks implements CheckCatalogListener {
       onUnable: (subject, reason) => this.warnUnable(subject, reason),
     };
     const { clock, mayAct } = this;
-    this.assignments = new WorkAssignments({ replica, mayAct, isConnected, isCurrentReplica, clock, boundary });
+    this.assignments = new WorkAssignments({ replica, mayAct, isConnected, isInSyncReplica, clock, boundary });
     const instances = options.instances ?? new InstanceMirror(replica, (callback) => clock.after(0, callback));
     this.catalog = new CheckCatalog(instances, this);
   }

@@ -60,7 +60,7 @@ export interface WorkAssignmentsOptions {
   /** Returns true if this member can reach the given member, and that one is current and can report results. */
   readonly isConnected: (member: MemberId) => boolean;
   /** Returns true if the given learner, which may be this member, is a read replica that keeps up. */
-  readonly isCurrentReplica?: ((member: MemberId) => boolean) | undefined;
+  readonly isInSyncReplica?: ((member: MemberId) => boolean) | undefined;
   readonly clock: Clock;
   readonly boundary: Boundary;
 }
@@ -167,7 +167,7 @@ export class WorkAssignments {
    * is behind, or cannot report results.
    */
   private alive(): readonly Owner[] {
-    const { replica, mayAct, isConnected, isCurrentReplica } = this.options;
+    const { replica, mayAct, isConnected, isInSyncReplica } = this.options;
     // The instances in a drill's copy belong to the original cluster.
     if (replica.machine.era.isDrill || !mayAct()) return [];
     const { leader, recovering } = replica.status();
@@ -175,7 +175,7 @@ export class WorkAssignments {
     if (leader === undefined) return this.live;
     if (recovering) return [];
     const alive = replica.members.filter(
-      ({ id, learner }) => (!learner || isCurrentReplica?.(id)) && (id === replica.memberId || isConnected(id)),
+      ({ id, learner }) => (!learner || isInSyncReplica?.(id)) && (id === replica.memberId || isConnected(id)),
     );
     if (!alive.some(({ id }) => id === replica.memberId)) return [];
     const knowsHosts = replica.machine.level >= since.checkOptions;
