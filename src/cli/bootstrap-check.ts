@@ -4,9 +4,9 @@
  */
 import { once } from 'node:events';
 import type { Socket } from 'node:net';
-import { setTimeout as pause } from 'node:timers/promises';
 import { createServer } from 'node:tls';
 import { present } from '../base/assert.js';
+import { within } from '../base/async/timers.js';
 import { ExitCode, FatalError } from '../base/errors.js';
 import { limits } from '../base/limits.js';
 import { parseAddress } from '../base/settings/address.js';
@@ -37,10 +37,7 @@ async function receivesPeerConnection({ peer, cert, key, ca }: JoinFile, listen:
     throw portError('peer', peer, error);
   });
   try {
-    return await Promise.race([
-      once(server, 'secureConnection').then(() => true),
-      pause(limits.bootstrapWaitMs, false),
-    ]);
+    return await within(once(server, 'secureConnection'), limits.bootstrapWaitMs);
   } finally {
     for (const socket of sockets) socket.destroy();
     await once(server.close(), 'close');

@@ -1,8 +1,8 @@
 /** The composition root: builds the components of a member and defines their startup order. */
 
 import { performance } from 'node:perf_hooks';
-import { setTimeout as pause } from 'node:timers/promises';
 import { present } from '../base/assert.js';
+import { within } from '../base/async/timers.js';
 import { type Component, ComponentRunner, onStop } from '../base/components.js';
 import { ExitCode, FatalError } from '../base/errors.js';
 import type { MemberId } from '../base/ids.js';
@@ -380,7 +380,7 @@ async function leave({ log, isRemoved }: MemberContext, replica: MemberReplica, 
   try {
     // With slow disks the leadership transfer may outlast the shutdown timeout. The remaining members then hold an
     // election.
-    await Promise.race([replica.transferLeadership(undefined), pause(transferTimeoutMs, undefined, { ref: false })]);
+    await within(replica.transferLeadership(undefined), transferTimeoutMs, { ref: false });
   } catch (error) {
     log.info({ why: errorMessage(error) }, 'leadership transfer failed');
   }

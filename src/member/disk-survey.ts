@@ -1,7 +1,7 @@
 /** Finds out what takes the space on this member's disk, for the `disk` and `diskfull` alarms. */
 import { stat } from 'node:fs/promises';
 import path from 'node:path';
-import { setTimeout as pause } from 'node:timers/promises';
+import { within } from '../base/async/timers.js';
 import type { Log } from '../base/log.js';
 import { FileSizes, pathsIn, volumeOf } from '../base/system/volume.js';
 import type { DiskUse } from '../replica/monitor/disk-use.js';
@@ -34,7 +34,7 @@ export class DiskSurvey {
   readonly largestUse = async (): Promise<DiskUse | undefined> => {
     if (!this.isRunning && this.ageMs >= intervalMs) {
       const survey = this.run();
-      if (this.ageMs > maxAgeMs) await Promise.race([survey, pause(waitMs, undefined, { ref: false })]);
+      if (this.ageMs > maxAgeMs) await within(survey, waitMs, { ref: false });
     }
     return this.ageMs > maxAgeMs ? undefined : this.latest?.use;
   };

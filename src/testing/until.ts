@@ -1,7 +1,7 @@
 /** Polls for a condition instead of sleeping. */
 
 import { setTimeout as delay } from 'node:timers/promises';
-import { setLongTimeout } from '../base/async/timers.js';
+import { within } from '../base/async/timers.js';
 
 /** The pause grows with the wait, so that a long wait costs little CPU time and ends at most 5% late. */
 const backoff = { shareOfWait: 0.05, maxMs: 200 };
@@ -20,20 +20,15 @@ export async function until<T>(
   pollMs = 10,
 ): Promise<T> {
   const start = performance.now();
+  const probeMs = Math.max(deadlineMs, minProbeMs);
   for (;;) {
-    const found = await settled(probe(), Math.max(deadlineMs, minProbeMs), what);
+    const result = probe();
+    if (result instanceof Promise && !(await within(result, probeMs)))
+      throw new Error(`timed out after ${probeMs} ms in one check of whether ${what}`);
+    const found = await result;
     if (found !== undefined && found !== false) return found;
     const waitedMs = performance.now() - start;
     if (waitedMs > deadlineMs) throw new Error(`timed out after ${deadlineMs} ms waiting until ${what}`);
     await delay(Math.max(pollMs, Math.min(waitedMs * backoff.shareOfWait, backoff.maxMs)));
   }
-}
-
-function settled<T>(result: T | Promise<T>, waitMs: number, what: string): T | Promise<T> {
-  if (!(result instanceof Promise)) return result;
-  return new Promise((resolve, reject) => {
-    const fail = () => reject(new Error(`timed out after ${waitMs} ms in one check of whether ${what}`));
-    const timer = setLongTimeout(fail, waitMs);
-    result.then(resolve, reject).finally(() => timer.cancel());
-  });
 }

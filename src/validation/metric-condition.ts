@@ -117,7 +117,7 @@ export function expand(
 }
 
 /** Shortens the query's ranges, so that they do not reach back to before the release. One with an offset is meant to. */
-export function within({ query }: MetricCondition, ms: number): Pick<MetricCondition, 'query'> {
+export function withRangesUpTo({ query }: MetricCondition, ms: number): Pick<MetricCondition, 'query'> {
   const shortened = (found: string, length?: string, rest = '', offset?: string) => {
     // A subquery that is shorter than its resolution may have no point at all.
     const leastMs = rest.includes(':') ? durationOf(rest) || defaultResolutionMs : 1_000;

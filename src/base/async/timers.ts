@@ -34,14 +34,16 @@ export function pause(ms: number, signal?: AbortSignal): Promise<void> {
   });
 }
 
-/** Returns true if the promise resolves within the timeout. The promise must not reject. */
-export function within(promise: Promise<void>, ms: number): Promise<boolean> {
-  return new Promise((resolve) => {
+/**
+ * Waits at most `ms` for a promise. Returns true if it resolves in time, and rejects if it rejects in time. Otherwise
+ * returns false: the work continues, and a later rejection is ignored.
+ * @param options.ref false lets the process exit during the wait
+ */
+export function within(promise: Promise<unknown>, ms: number, { ref = true } = {}): Promise<boolean> {
+  return new Promise((resolve, reject) => {
     const timer = setLongTimeout(() => resolve(false), ms);
-    void promise.then(() => {
-      timer.cancel();
-      resolve(true);
-    });
+    if (!ref) timer.unref();
+    void promise.then(() => resolve(true), reject).then(() => timer.cancel());
   });
 }
 

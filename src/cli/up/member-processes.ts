@@ -1,6 +1,6 @@
 /** Supervises the member processes of `quorate up`: starts and stops them together, and reports exits. */
 
-import { setTimeout as pause } from 'node:timers/promises';
+import { within } from '../../base/async/timers.js';
 import { ExitCode } from '../../base/errors.js';
 import { heapPerMember } from '../../base/system/memory.js';
 import type { ReadyResponse } from '../../base/system/parent-channel.js';
@@ -77,9 +77,7 @@ export class MemberProcesses {
       if (platform.hasSignals) member.signal('SIGCONT');
     }
     const gone = Promise.all(this.members.map((member) => member.exited));
-    const graceTimer = new AbortController();
-    await Promise.race([gone, pause(graceMs, undefined, { signal: graceTimer.signal }).catch(() => undefined)]);
-    graceTimer.abort();
+    await within(gone, graceMs);
     for (const member of this.members) {
       if (!member.alive) continue;
       this.terminal.writeError(`${member.name} did not stop within ${graceMs / 1000} s; killing it`);

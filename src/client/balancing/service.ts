@@ -1,6 +1,7 @@
 /** Watches one service's instances and load balancing settings. Consumers in the same process share the watch. */
 
 import { isDeepStrictEqual } from 'node:util';
+import { within } from '../../base/async/timers.js';
 import { QuorateError } from '../../base/errors.js';
 import {
   defaultBalancingPolicy,
@@ -137,7 +138,7 @@ export class WatchedService {
       this.readSettings().then(resolve, reject);
     });
     await this.view.ready();
-    await Promise.race([settings, pause(settingsWaitMs)]);
+    await within(settings, settingsWaitMs, { ref: false });
     this.isReady = true;
     this.notify();
   }
@@ -192,12 +193,6 @@ export class WatchedService {
     if (!this.isReady || this.ended) return;
     for (const listener of this.listeners) listener();
   }
-}
-
-function pause(ms: number): Promise<void> {
-  return new Promise((resolve) => {
-    setTimeout(resolve, ms).unref();
-  });
 }
 
 interface Shared {

@@ -2,7 +2,7 @@
  * The wait of a starting program that could go on without the cluster, for example from a cache. Once one wait has found
  * an outage, the others end at once.
  */
-import { setLongTimeout } from '../../base/async/timers.js';
+import { setLongTimeout, within } from '../../base/async/timers.js';
 import { Code, QuorateError } from '../../base/errors.js';
 import { clusterService, type ListMembersResponse } from '../../wire/proto/gen/quorate.js';
 import { isUnavailable } from '../errors.js';
@@ -144,7 +144,7 @@ export class Startup {
         rebalancer.moveTo(endpoint);
       });
       const patienceMs = this.lacksQuorum ? probeAfterMs : silentAfterMs;
-      await Promise.race([asking, new Promise((resolve) => setTimeout(resolve, patienceMs).unref())]);
+      await within(asking, patienceMs, { ref: false });
     }
   }
 

@@ -8,7 +8,7 @@ import {
   type ServerResponse,
 } from 'node:http';
 import { pipeline } from 'node:stream/promises';
-import { setTimeout as pause } from 'node:timers/promises';
+import { within } from '../../base/async/timers.js';
 import { anonymousCredential } from '../../base/auth/anonymous-credential.js';
 import { BufferBudget } from '../../base/collections/buffer-budget.js';
 import { limits } from '../../base/limits.js';
@@ -81,7 +81,7 @@ export class HttpProxy {
       response.writeHead(found.status, endToEnd(found.headers)).end(found.body);
       return;
     }
-    if (!this.session.hasJoined) await Promise.race([this.session.sync(), pause(joinWaitMs)]);
+    if (!this.session.hasJoined) await within(this.session.sync(), joinWaitMs);
     if (!this.session.hasJoined) throw new Error('No known Consul servers: the agent has not joined the cluster yet');
     const headers = { ...callerHeaders(request), ...this.session.headers };
     const reply = await this.send({ method, path, headers, body, signal: caller.signal }, query);

@@ -1,4 +1,5 @@
 /** Bounds how long a query waits for the members when the agent has a cached response (as in RFC 8767 §5). */
+import { within } from '../../base/async/timers.js';
 import type { Members } from './members.js';
 import { ageOf, type CachedResponse } from './response-cache.js';
 
@@ -17,9 +18,5 @@ export async function orCached<T>(
 ): Promise<T | undefined> {
   if (!cached) return request;
   const patienceMs = areDown ? 100 : normalMs * (ageOf(cached) < recentMs ? 1 : 4);
-  let timer: NodeJS.Timeout | undefined;
-  const timeout = new Promise<undefined>((resolve) => {
-    timer = setTimeout(() => resolve(undefined), patienceMs);
-  });
-  return Promise.race([request, timeout]).finally(() => clearTimeout(timer));
+  return (await within(request, patienceMs)) ? request : undefined;
 }

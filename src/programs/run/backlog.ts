@@ -8,6 +8,7 @@ import { isIP, isIPv6, SocketAddress } from 'node:net';
 import { endianness, networkInterfaces } from 'node:os';
 import { createInterface } from 'node:readline';
 import { setTimeout as pause } from 'node:timers/promises';
+import { within } from '../../base/async/timers.js';
 import { type Address, isLoopback, withoutBrackets } from '../../base/settings/address.js';
 import { platform } from '../../base/system/platform.js';
 import { canonicalHost } from '../../probes/this-host.js';
@@ -56,8 +57,9 @@ function listenersFor(address: string, listeners: Listener[]): Listener[] {
 
 async function addressesOf(host: string): Promise<string[]> {
   if (isIP(host) !== 0) return [host];
-  const found = await Promise.race([lookup(host, { all: true }).catch(() => []), pause(lookupMs, [], { ref: false })]);
-  return found.map(({ address }) => address);
+  const found = lookup(host, { all: true }).catch(() => []);
+  if (!(await within(found, lookupMs, { ref: false }))) return [];
+  return (await found).map(({ address }) => address);
 }
 
 function isOwnAddress(address: string): boolean {

@@ -1,6 +1,6 @@
 /** The files and environment variables of the program of `quorate run`. */
 
-import { timeoutSignal } from '../../base/async/timers.js';
+import { within } from '../../base/async/timers.js';
 import { formatDuration } from '../../base/text/duration.js';
 import { type BindingScope, type Documents, scopeName } from '../../client/binding/document-tree.js';
 import type { ProcessExit } from '../../client/config/exit.js';
@@ -40,13 +40,12 @@ export class Configuration {
   async load(stop: AbortSignal, timeoutMs: number | undefined): Promise<void> {
     await this.createSyncs();
     for (const sync of this.syncs) await sync.start();
-    const timedOut = aborted(timeoutSignal(timeoutMs ?? Number.POSITIVE_INFINITY)).then(() => {
-      if (this.syncs.every(({ documents }) => documents)) return;
+    const loaded = Promise.race([Promise.all(this.syncs.map((sync) => this.loaded(sync))), aborted(stop)]);
+    const isInTime = await within(loaded, timeoutMs ?? Number.POSITIVE_INFINITY, { ref: false });
+    if (!isInTime && !this.syncs.every(({ documents }) => documents))
       throw new CommandError(
         `no valid configuration after ${formatDuration(timeoutMs ?? 0)}; the program was not started`,
       );
-    });
-    await Promise.race([Promise.all(this.syncs.map((sync) => this.loaded(sync))), aborted(stop), timedOut]);
     // Without restarts, later changes would never reach the program, so they must not be reported as applied.
     if (this.options.job !== undefined) await Promise.all(this.syncs.map((sync) => sync.pin()));
     else if (!this.options.restart && this.env && !this.env.isShared) await this.env.sync.close();

@@ -2,8 +2,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { Socket } from 'node:net';
-import { setTimeout as pause } from 'node:timers/promises';
-import { timeoutSignal } from '../../base/async/timers.js';
+import { timeoutSignal, within } from '../../base/async/timers.js';
 import { ProcessTree } from '../../base/system/process-tree.js';
 import { formatDuration } from '../../base/text/duration.js';
 import type { Documents } from '../../client/binding/document-tree.js';
@@ -50,7 +49,7 @@ export async function runHook(hook: Hook, directory: string, documents: Document
   } finally {
     for (const signal of [timeout, stop]) signal?.removeEventListener('abort', kill);
   }
-  await Promise.race([closed, pause(outputGraceMs, undefined, { ref: false })]);
+  await within(closed, outputGraceMs, { ref: false });
   for (const pipe of pipes) if (pipe instanceof Socket && !pipe.destroyed) discard(pipe);
   if (child.exitCode === 0) return;
   const how =

@@ -1,5 +1,5 @@
-import { setTimeout as pause } from 'node:timers/promises';
 import { Serial } from '../../base/async/serial.js';
+import { within } from '../../base/async/timers.js';
 import { QuorateError } from '../../base/errors.js';
 import type { Boundary } from '../../base/faults.js';
 import { limits } from '../../base/limits.js';
@@ -109,18 +109,20 @@ export class Audit {
    */
   async beforeStop(): Promise<void> {
     this.denials.flush();
-    await within(commitAtStopMs, this.commit());
+    await within(this.commit(), commitAtStopMs, { ref: false });
   }
 
+  /** Each wait is bounded, so that a hung disk or a lost quorum cannot block shutdown. */
   async stop(): Promise<void> {
     clearInterval(this.timer);
     this.denials.flush();
     const closed = this.lines.afterLines(() => this.writer.close());
     await within(
-      closeMs,
       closed.catch((error: unknown) => this.log.warn({ why: String(error) }, 'failed to close the audit log file')),
+      closeMs,
+      { ref: false },
     );
-    await within(commitAtStopMs, this.commit());
+    await within(this.commit(), commitAtStopMs, { ref: false });
   }
 
   private async commit(): Promise<void> {
@@ -161,9 +163,4 @@ export class Audit {
 /** Quorum loss and disk errors are expected. Any other error is a bug. */
 function rethrowBugs(error: unknown): void {
   if (!(error instanceof QuorateError || (error instanceof Error && 'syscall' in error))) throw error;
-}
-
-/** Waits at most `ms`, so that a hung disk or a lost quorum cannot block shutdown. */
-function within(ms: number, work: Promise<void>): Promise<void> {
-  return Promise.race([work, pause(ms, undefined, { ref: false })]);
 }

@@ -1,5 +1,5 @@
 /** A member's contact with issuers. It keeps their replicated keys up to date, and raises the `issuer` alarm. */
-import { setTimeout as pause } from 'node:timers/promises';
+import { within } from '../../base/async/timers.js';
 import type { Boundary } from '../../base/faults.js';
 import { MEMBER, type Principal } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
@@ -106,7 +106,7 @@ export class Issuers {
     }
     if (!state.fetching) return;
     const waitMs = state.fetching.startedAt + limits.issuerKeyWaitMs - now;
-    if (waitMs > 0) await Promise.race([state.fetching.done, pause(waitMs, undefined, { ref: false })]);
+    if (waitMs > 0) await within(state.fetching.done, waitMs, { ref: false });
   }
 
   /**

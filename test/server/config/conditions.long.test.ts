@@ -12,7 +12,7 @@ import { checkMetrics } from '../../../src/server/releases/metrics/check.js';
 import { Prometheus } from '../../../src/server/releases/metrics/prometheus.js';
 import { queriesFor } from '../../../src/server/releases/metrics/queries.js';
 import { until } from '../../../src/testing/index.js';
-import { expand, parseCondition, within } from '../../../src/validation/metric-condition.js';
+import { expand, parseCondition, withRangesUpTo } from '../../../src/validation/metric-condition.js';
 import { hasPrometheus, startPrometheus } from '../../support/prometheus.js';
 import { name, pollingFleet } from './polling-fleet.js';
 
@@ -107,7 +107,7 @@ it('shortens the ranges that reach back to before the release', () => {
   const condition = parseCondition(
     'rate(a{x="[9m]"}[15m]) + rate(a[10s]) + max_over_time(b[1h:1m]) - rate(a[1h] offset 1d) < 1',
   );
-  expect(within(condition, 45_500).query).toBe(
+  expect(withRangesUpTo(condition, 45_500).query).toBe(
     'rate(a{x="[9m]"}[45s]) + rate(a[10s]) + max_over_time(b[60s:1m]) - rate(a[1h] offset 1d)',
   );
 });

@@ -1,6 +1,7 @@
 /** Adoption of a document: receives consumer reports, and serves callers that query or wait for adoption. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
+import { within } from '../../../base/async/timers.js';
 import { QuorateError } from '../../../base/errors.js';
 import { limits } from '../../../base/limits.js';
 import type { DocumentName } from '../../../core/model/config-keys.js';
@@ -143,8 +144,7 @@ function awaitAdoption<Res>(
         // A member that is silent cannot report that it is back.
         const change = adoption.silentMembers.length === 0 ? changes.next(responses) : undefined;
         const paced = Promise.all([change, sleep(limits.adoptionPollMs)]);
-        const bound = sleep(Math.min(remainingMs, limits.adoptionHoldMs), undefined, { ref: false });
-        call.after(Promise.race([paced, bound]), poll);
+        call.after(within(paced, Math.min(remainingMs, limits.adoptionHoldMs), { ref: false }), poll);
       },
     );
   call.endsAtStop = true;

@@ -5,7 +5,7 @@
 import { limits } from '../../../base/limits.js';
 import type { Release } from '../../../core/model/releases/release.js';
 import { invalidField } from '../../../core/model/validate.js';
-import { expand, type MetricCondition, parseCondition, within } from '../../../validation/metric-condition.js';
+import { expand, type MetricCondition, parseCondition, withRangesUpTo } from '../../../validation/metric-condition.js';
 import { type Cohort, wasFailing } from '../cohort.js';
 import type { ExaminedConsumer } from '../consumer-health.js';
 import { type Explanation, joined } from '../explanation.js';
@@ -261,7 +261,7 @@ async function compare(evaluation: Evaluation, group: Consumers, control: Consum
     ];
   const ageMs = group.reduce((least, each) => Math.min(least, cleanMs(each, evaluation)), Number.POSITIVE_INFINITY);
   const found: [Consumers, Outcome][] = [];
-  for (const { query, canaries } of queriesFor(within(condition, ageMs), group, control)) {
+  for (const { query, canaries } of queriesFor(withRangesUpTo(condition, ageMs), group, control)) {
     const result = await source.query(query);
     const outcome = outcomeOf(condition, result);
     if (outcome.kind === 'inconclusive' && result.kind === 'values' && ageMs < condition.rangeMs)
@@ -290,7 +290,7 @@ async function excuseFor(evaluation: Evaluation, canaries: Consumers, control: C
   // The earlier violation may be another release's, which the shortened range no longer covers.
   if (evaluation.timing.hasHadRival && condition.rangeMs > 0) return undefined;
   for (const atMs of [evaluation.beganAtMs, Date.now() - ageMs - limits.analysisIntervalMs])
-    if (!(await isViolated(evaluation, within(condition, ageMs), canaries, control, atMs))) return undefined;
+    if (!(await isViolated(evaluation, withRangesUpTo(condition, ageMs), canaries, control, atMs))) return undefined;
   return 'it was already violated before the release';
 }
 
@@ -321,7 +321,7 @@ async function failsToo(evaluation: Evaluation, control: Consumers, own: Consume
   if (!control.some(({ name }) => ages.has(name))) return true;
   const ageMs = own.reduce((most, each) => Math.max(most, cleanMs(each, evaluation)), 0);
   const { source, condition } = evaluation;
-  const [recent] = queriesFor(within(condition, ageMs), control, []);
+  const [recent] = queriesFor(withRangesUpTo(condition, ageMs), control, []);
   const kind = recent && outcomeOf(condition, await source.query(recent.query)).kind;
   // Targets are scraped at different times, so the shortened range may hold enough samples of the canaries only.
   return kind === 'inconclusive' ? isViolated(evaluation, condition, control, []) : kind === 'violated';
