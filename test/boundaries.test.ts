@@ -243,6 +243,12 @@ describe('src', () => {
     expect(wrong).toEqual([]);
   });
 
+  // An abort rejects Node's timer, but resolves `pause` of base/async/timers.ts.
+  it("imports Node's promise timer only as sleep", () => {
+    const wrong = files.filter(({ code }) => /\bsetTimeout as (?!sleep\b)/.test(code));
+    expect(wrong.map((file) => file.path)).toEqual([]);
+  });
+
   // Some responses make Node's fetch throw an assertion that nothing can catch.
   it('uses fetch only in the browser, and where an application asks for it', () => {
     const wrapper = ['src/client/balancing/fetch.ts', 'src/client/balancing/service-picker.ts'];

@@ -1,6 +1,6 @@
 /** Polls for a condition instead of sleeping. */
 
-import { setTimeout as delay } from 'node:timers/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { within } from '../base/async/timers.js';
 
 /** The pause grows with the wait, so that a long wait costs little CPU time and ends at most 5% late. */
@@ -29,6 +29,6 @@ export async function until<T>(
     if (found !== undefined && found !== false) return found;
     const waitedMs = performance.now() - start;
     if (waitedMs > deadlineMs) throw new Error(`timed out after ${deadlineMs} ms waiting until ${what}`);
-    await delay(Math.max(pollMs, Math.min(waitedMs * backoff.shareOfWait, backoff.maxMs)));
+    await sleep(Math.max(pollMs, Math.min(waitedMs * backoff.shareOfWait, backoff.maxMs)));
   }
 }

@@ -21,7 +21,7 @@ export function afterUnref(ms: number, callback: () => void): () => void {
   return () => timer.cancel();
 }
 
-/** Resolves after the delay, or as soon as the signal is aborted. */
+/** Resolves after the delay, or as soon as the signal is aborted. Node's `setTimeout`, imported as `sleep`, rejects then. */
 export function pause(ms: number, signal?: AbortSignal): Promise<void> {
   return new Promise((resolve) => {
     const end = (): void => {

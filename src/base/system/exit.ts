@@ -3,7 +3,7 @@
  * runs by then, and only another process can end the wait.
  */
 import { spawn } from 'node:child_process';
-import { setTimeout as pause } from 'node:timers/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
 
 /** Kills its parent after three seconds, unless the pipe closes first because the parent has exited. */
 const watchdog = `
@@ -31,7 +31,7 @@ export function killUnlessExiting(): void {
 export async function drainFileRequests(): Promise<boolean> {
   for (let poll = 0; poll < drain.polls; poll++) {
     if (!process.getActiveResourcesInfo().some((type) => /^(FSReq|CloseReq)/.test(type))) return true;
-    await pause(drain.pollMs);
+    await sleep(drain.pollMs);
   }
   return false;
 }

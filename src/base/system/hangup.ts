@@ -1,7 +1,7 @@
 /** Deals with a closing terminal, and tells its SIGHUP from one that was sent explicitly. */
 
 import { closeSync, openSync } from 'node:fs';
-import { setTimeout as pause } from 'node:timers/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { isatty } from 'node:tty';
 import { platform } from './platform.js';
 import { isInBackground } from './process-tree.js';
@@ -30,7 +30,7 @@ export async function classifyHangup(): Promise<Hangup> {
   // Windows terminates the process soon after its console window closes, regardless of any handler.
   if (!platform.hasSignals) return 'left';
   if (!hadTerminal) return 'sent';
-  if (hasTerminal()) await pause(terminalCloseDelayMs);
+  if (hasTerminal()) await sleep(terminalCloseDelayMs);
   if (hasTerminal()) return 'sent';
   return attachedToTerminal ? 'left' : 'kept';
 }

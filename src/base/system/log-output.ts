@@ -1,6 +1,6 @@
 /** Writes the output of a long-running process, which a full disk or a stalled reader must never stop. */
 import { constants, fstatSync, openSync, readlinkSync, write, writeSync } from 'node:fs';
-import { setTimeout as pause } from 'node:timers/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { isatty } from 'node:tty';
 import { errorCode } from '../thrown.js';
 import { killUnlessExiting } from './exit.js';
@@ -62,9 +62,9 @@ export class LogOutput {
     this.closeBy ??= performance.now() + closeMs;
     do {
       this.writeNext();
-      while (this.isWriting && performance.now() < this.closeBy) await pause(closePollMs);
+      while (this.isWriting && performance.now() < this.closeBy) await sleep(closePollMs);
       if (this.bytes === 0 || this.failure !== 'EAGAIN') return;
-      await pause(closePollMs);
+      await sleep(closePollMs);
     } while (performance.now() < this.closeBy);
   }
 

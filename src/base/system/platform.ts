@@ -6,7 +6,7 @@ import { type ChildProcess, type SpawnOptions, spawn } from 'node:child_process'
 import { constants, existsSync, statSync } from 'node:fs';
 import { type FileHandle, open, rename } from 'node:fs/promises';
 import path from 'node:path';
-import { setTimeout as pause } from 'node:timers/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { errorCode } from '../thrown.js';
 
 const isWindows = process.platform === 'win32';
@@ -59,7 +59,7 @@ export async function renamePath(from: string, to: string): Promise<void> {
       if (!isWindows || attempt === renameAttempts || !['EPERM', 'EACCES', 'EBUSY'].includes(errorCode(error) ?? ''))
         throw error;
     }
-    await pause(renameRetryMs);
+    await sleep(renameRetryMs);
   }
 }
 

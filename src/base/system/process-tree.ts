@@ -3,7 +3,7 @@
  * stopping a program means stopping all of them.
  */
 import { fstatSync, readdirSync, readFileSync } from 'node:fs';
-import { setTimeout as pause } from 'node:timers/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { errorCode } from '../thrown.js';
 import { platform } from './platform.js';
 
@@ -57,7 +57,7 @@ export class ProcessTree {
     ) {
       // A process in uninterruptible sleep survives SIGKILL.
       if (performance.now() > killAt + 5_000) return;
-      await pause(pollMs);
+      await sleep(pollMs);
     }
   }
 }

@@ -1,5 +1,5 @@
 /** The CLI's side of single sign-on. Members talk to the issuer, so the CLI needs no client secret. */
-import { setTimeout as pause } from 'node:timers/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { limits } from '../../base/limits.js';
 import { errorMessage } from '../../base/thrown.js';
 import type { Connection } from '../../client/connection/connection.js';
@@ -62,7 +62,7 @@ export class SsoFlows {
     );
     return this.waitForPerson(async (signal) => {
       for (let waitMs = intervalMs, failures = 0; ; ) {
-        await pause(waitMs, undefined, { signal });
+        await sleep(waitMs, undefined, { signal });
         try {
           const finished = await this.finish(flow, '', signal);
           if (!finished.pending) return { ...finished, issuer };

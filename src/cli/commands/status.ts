@@ -1,4 +1,4 @@
-import { setTimeout as pause } from 'node:timers/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { type Command, Option } from 'commander';
 import type { Severity } from '../../base/conditions/condition.js';
 import { isListedIn } from '../../base/conditions/table.js';
@@ -88,7 +88,7 @@ async function watch(servers: Servers, timeoutMs: number, format: Format, termin
     for (;;) {
       if (screen) screen.change();
       else terminal.write(`${format ? eventText(format, statusJson(view)) : `${lines().join('\n')}\n`}\n`);
-      await pause(watchEveryMs, undefined, { signal }).catch(() => {});
+      await sleep(watchEveryMs, undefined, { signal }).catch(() => {});
       if (signal.aborted) return;
       view = await viewOf(servers, await refresh(servers, view.members, timeoutMs), timeoutMs);
     }

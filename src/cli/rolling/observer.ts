@@ -1,5 +1,5 @@
 /** Polls the members of a cluster, each over its own connection. */
-import { setTimeout as pause } from 'node:timers/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { isDenial } from '../../base/errors.js';
 import { reasonOf } from '../../client/errors.js';
 import type { ClusterMember, MemberStatus, QuorateClient } from '../../client/index.js';
@@ -59,7 +59,7 @@ export class Observer {
   private async until(holds: (health: Health) => boolean, deadline: number, settleMs: number): Promise<Health> {
     let health: Health | undefined;
     let since: number | undefined;
-    for (; ; await pause(pollMs)) {
+    for (; ; await sleep(pollMs)) {
       health = await this.poll(health);
       const now = performance.now();
       since = holds(health) ? (since ?? now) : undefined;

@@ -1,5 +1,5 @@
 /** Restarts members one at a time, and only while all the others are healthy. */
-import { setTimeout as pause } from 'node:timers/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { errorMessage } from '../../base/thrown.js';
 import { reasonOf } from '../../client/errors.js';
 import type { ClusterMember, MemberStatus } from '../../client/index.js';
@@ -113,7 +113,7 @@ export class RollingRestart {
       deadline = this.deadline();
     });
     ran.catch(() => {});
-    for (let wasDown = false; ; await pause(pollMs)) {
+    for (let wasDown = false; ; await sleep(pollMs)) {
       const status = await this.observer.statusOf(member);
       wasDown ||= !status;
       if (deadline === undefined) continue;

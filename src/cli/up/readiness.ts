@@ -1,5 +1,5 @@
 /** Waits until a cluster is ready to serve requests. */
-import { setTimeout as pause } from 'node:timers/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { ReadyResponse } from '../../base/system/parent-channel.js';
 import type { MemberProcesses } from './member-processes.js';
 
@@ -31,7 +31,7 @@ export async function ready(
       majoritySince ??= performance.now();
       if (seen.endpoints.length >= processes.running || performance.now() - majoritySince > stragglersMs) return seen;
     }
-    await pause(pollMs, undefined, { signal }).catch(() => undefined);
+    await sleep(pollMs, undefined, { signal }).catch(() => undefined);
   }
   return undefined;
 }

@@ -1,6 +1,6 @@
 /** Handles logins and session renewal for a stream that reconnects. */
 
-import { setTimeout as pause } from 'node:timers/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { QuorateError } from '../../base/errors.js';
 import type { SentMetadata } from '../../net/grpc/call-headers.js';
 import type { Connection } from '../connection/connection.js';
@@ -72,7 +72,7 @@ export class StreamLogin {
   private async waitForRotation(denial: QuorateError, wait: object): Promise<undefined> {
     this.expiry = undefined;
     const end = performance.now() + rotationWaitMs;
-    do await pause(rotationPollMs);
+    do await sleep(rotationPollMs);
     while (this.wait === wait && performance.now() < end && !this.connection.identity.renew(denial, this.sentMetadata));
     return undefined;
   }

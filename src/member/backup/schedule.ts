@@ -2,7 +2,7 @@
 
 import { stat } from 'node:fs/promises';
 import path from 'node:path';
-import { setTimeout as pause } from 'node:timers/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { QuorateError } from '../../base/errors.js';
 import type { Log } from '../../base/log.js';
 import { packageVersion } from '../../base/package.js';
@@ -58,7 +58,7 @@ export class SnapshotSchedule {
 
   private async run(): Promise<void> {
     const { signal } = this.stopping;
-    while (!signal.aborted) await pause(await this.runOnce(), undefined, { signal }).catch(() => {});
+    while (!signal.aborted) await sleep(await this.runOnce(), undefined, { signal }).catch(() => {});
   }
 
   /**
@@ -117,7 +117,7 @@ export class SnapshotSchedule {
       const isReady = replica.isCurrent && !(await new Promise((resolve) => replica.readBarrier(deadline, resolve)));
       const snapshot = isReady ? await replica.openSnapshot().catch(ignoreStarting) : undefined;
       if (snapshot) return snapshot;
-      await pause(catchUpPauseMs, undefined, { signal: stopping.signal });
+      await sleep(catchUpPauseMs, undefined, { signal: stopping.signal });
     }
     if (isCatchingUp()) throw new Error('this member has not caught up with the cluster');
     throw new Error('cannot reach a leader to confirm that this member is up to date');

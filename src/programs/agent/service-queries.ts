@@ -1,7 +1,7 @@
 /** Serves Consul's queries for services through a member, or from the cache if no member has a fresher response. */
 import { hash } from 'node:crypto';
 import type { IncomingHttpHeaders, OutgoingHttpHeaders } from 'node:http';
-import { setTimeout as pause } from 'node:timers/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { parseGoDuration } from '../../foreign/consul/duration.js';
 import { unknownAgentReason } from '../../wire/agent.js';
 import { waitOf, withRemainingWait } from './blocking-query.js';
@@ -91,7 +91,7 @@ export class ServiceQueries {
         const cached = this.cached(request);
         if ((response && response.status < 500) || !cached || Number(cached.version) > index) return response;
         const remainingMs = startedAt + waitOf(request.query) - performance.now();
-        await pause(Math.max(0, Math.min(retryMs, remainingMs)), undefined, { signal });
+        await sleep(Math.max(0, Math.min(retryMs, remainingMs)), undefined, { signal });
         if (remainingMs <= retryMs) return response;
       }
     };

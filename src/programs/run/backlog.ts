@@ -7,7 +7,7 @@ import { createReadStream } from 'node:fs';
 import { isIP, isIPv6, SocketAddress } from 'node:net';
 import { endianness, networkInterfaces } from 'node:os';
 import { createInterface } from 'node:readline';
-import { setTimeout as pause } from 'node:timers/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { within } from '../../base/async/timers.js';
 import { type Address, isLoopback, withoutBrackets } from '../../base/settings/address.js';
 import { platform } from '../../base/system/platform.js';
@@ -27,7 +27,7 @@ interface Listener {
 export async function waitForEmptyBacklog({ host, port }: Address, timeoutMs: number): Promise<number> {
   if (!platform.hasProcFs) return 0;
   let select: ((listeners: Listener[]) => Listener[]) | undefined;
-  for (const endMs = performance.now() + timeoutMs; ; await pause(pollMs)) {
+  for (const endMs = performance.now() + timeoutMs; ; await sleep(pollMs)) {
     // A kernel without IPv6 lacks the second table.
     const listeners = (await Promise.all(tables.map((table) => listenersIn(table, port).catch(() => [])))).flat();
     if (listeners.every(({ queued }) => queued === 0)) return 0;

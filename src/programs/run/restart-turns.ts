@@ -3,7 +3,7 @@
  * which need no further permission and disappear with the instance.
  */
 import { createHash } from 'node:crypto';
-import { setTimeout as pause } from 'node:timers/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { errorMessage } from '../../base/thrown.js';
 import type { Documents } from '../../client/binding/document-tree.js';
 import { type Instance, type InstanceStatus, isUsable } from '../../client/registry/instance.js';
@@ -120,7 +120,7 @@ export class RestartTurns {
         return true;
       } catch (error) {
         if (!signal.aborted) this.options.report('trouble', `status not set to ${status} yet: ${errorMessage(error)}`);
-        await pause(retryMs, undefined, { signal }).catch(() => {});
+        await sleep(retryMs, undefined, { signal }).catch(() => {});
       }
     }
     return false;
@@ -145,7 +145,7 @@ export class RestartTurns {
       changedAt = revision;
     });
     try {
-      for (; !signal.aborted; await pause(pollMs)) {
+      for (; !signal.aborted; await sleep(pollMs)) {
         if (view.closed) throw view.error ?? new Error('the watch of the service has ended');
         if (view.revision > 0 && (await isDone(view.current, changedAt))) return true;
       }

@@ -6,7 +6,7 @@
 import { randomBytes } from 'node:crypto';
 import { chmod, lstat, readdir, readlink, rename, rm, symlink } from 'node:fs/promises';
 import path from 'node:path';
-import { setTimeout as pause } from 'node:timers/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { makeDirectory } from '../../base/system/make-directory.js';
 import { platform } from '../../base/system/platform.js';
 import { syncDirectory } from '../../base/system/sync-directory.js';
@@ -197,7 +197,7 @@ export class SyncDirectory {
     const obsolete = names
       .map((name) => name.replace(/\.json.*/, ''))
       .filter((name) => generationName.test(name) && name !== current);
-    if (this.hasOldLink && obsolete.length > 0) await pause(oldReadersMs);
+    if (this.hasOldLink && obsolete.length > 0) await sleep(oldReadersMs);
     for (const generation of new Set(obsolete))
       await this.remove(generation).catch((error) => this.warn(`cannot remove old files: ${errorMessage(error)}`));
   }

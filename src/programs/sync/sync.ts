@@ -1,6 +1,6 @@
 /** Follows documents for `config sync` and `run`: checks and applies each change, and reports the result. */
 import { createHash } from 'node:crypto';
-import { setTimeout as pause } from 'node:timers/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { ExponentialDelay } from '../../base/async/backoff.js';
 import { Serial } from '../../base/async/serial.js';
 import { setLongTimeout, type Timer } from '../../base/async/timers.js';
@@ -341,7 +341,7 @@ export class Sync {
   private async settle(): Promise<void> {
     const { scope, report, directory } = this.options;
     const { publications, source } = this;
-    await pause(coalesceMs);
+    await sleep(coalesceMs);
     if (this.isPinned || this.stopping.signal.aborted) return;
     this.retry?.cancel();
     const { revision } = this;

@@ -1,6 +1,6 @@
 /** The ZooKeeper handshake: a connection's first message, which creates a session or resumes an existing one. */
 
-import { setTimeout as pause } from 'node:timers/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { NO_LEASE } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
 import { levelOfKind } from '../../core/machine/commands/all.js';
@@ -55,7 +55,7 @@ export async function reachLevel({ calls }: Shared): Promise<void> {
   const end = performance.now() + limits.zookeeperWaitMs;
   while (calls.replica.machine.level < levelOfKind('znodeSession')) {
     if (performance.now() > end) throw featureLevelError();
-    await pause(levelPollMs, undefined, { ref: false });
+    await sleep(levelPollMs, undefined, { ref: false });
   }
 }
 

@@ -1,5 +1,5 @@
 import { createHmac, randomBytes } from 'node:crypto';
-import { setTimeout as pause } from 'node:timers/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { RecentMap } from '../../base/collections/recent-map.js';
 import { QuorateError } from '../../base/errors.js';
 import type { Principal } from '../../base/ids.js';
@@ -82,7 +82,7 @@ export class Passwords {
     const result = await checked;
     if (typeof result !== 'object') return this.accept(attempt, result);
     // Wait outside the queue, so that other logins do not wait too.
-    if (result.repeats++ > promptRepeats) await pause(holdMs, undefined, { ref: false });
+    if (result.repeats++ > promptRepeats) await sleep(holdMs, undefined, { ref: false });
     throw loginFailed;
   }
 
@@ -108,7 +108,7 @@ export class Passwords {
   }
 
   private hold(claimant: Claimant): Promise<void> {
-    return pause(Math.min(this.waitMs(claimant) + 1, holdMs), undefined, { ref: false });
+    return sleep(Math.min(this.waitMs(claimant) + 1, holdMs), undefined, { ref: false });
   }
 
   private checkThrottle(claimant: Claimant): void {

@@ -1,5 +1,5 @@
 /** All services and their instances in memory, for every protocol. It is built on first use and dropped when idle. */
-import { setTimeout as pause } from 'node:timers/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { QuorateError } from '../../base/errors.js';
 import type { Boundary, TaskName } from '../../base/faults.js';
 import type { Key, Revision } from '../../base/ids.js';
@@ -105,7 +105,7 @@ export class ServiceIndex {
     const end = performance.now() + limits.defaultDeadlineMs;
     while (this.use().revision < revision) {
       if (performance.now() >= end) throw stillLoading();
-      await pause(lagPollMs);
+      await sleep(lagPollMs);
     }
     return this;
   }
@@ -226,7 +226,7 @@ export class ServiceIndex {
 function waitFor<Res>(call: Call<Res>, isReady: () => boolean, step: () => void, end = call.waitUntil): void {
   if (isReady()) step();
   else if (performance.now() < end)
-    call.after(pause(lagPollMs), () => call.readAt(staleRead, () => waitFor(call, isReady, step, end)));
+    call.after(sleep(lagPollMs), () => call.readAt(staleRead, () => waitFor(call, isReady, step, end)));
   else throw stillLoading();
 }
 

@@ -1,5 +1,5 @@
 /** Keeps an ordinary token alive with a rotating JWT, for a program that reads its credential only once. */
-import { setTimeout as pause } from 'node:timers/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { newTokenSecret } from '../../base/auth/token-secret.js';
 import { limits } from '../../base/limits.js';
 import { errorMessage } from '../../base/thrown.js';
@@ -51,7 +51,7 @@ export class DerivedToken {
         if (!signal.aborted && message !== reported) onTrouble(message);
         reported = message;
       }
-      await pause(pollMs, undefined, { signal }).catch(() => {});
+      await sleep(pollMs, undefined, { signal }).catch(() => {});
     }
   }
 

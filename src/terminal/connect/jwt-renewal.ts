@@ -2,7 +2,7 @@
  * Lets a command outlive its JWT. Shortly before the expiry, it takes a new JWT from the token file or from GitHub Actions.
  * If neither has one, it exchanges the JWT for a token, which lasts an hour. A short command does none of this.
  */
-import { setTimeout as pause } from 'node:timers/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { decodeJwt } from '../../base/auth/jwt.js';
 import { limits } from '../../base/limits.js';
 import { errorMessage } from '../../base/thrown.js';
@@ -83,7 +83,7 @@ export class JwtRenewal {
     const { signal } = this.stopped;
     for (let atLeastMs = minWaitMs; ; ) {
       const waitMs = Math.max(atLeastMs, Math.min(this.remainingMs - renewBeforeMs, maxWaitMs));
-      await pause(waitMs, undefined, { signal, ref: false }).catch(() => {});
+      await sleep(waitMs, undefined, { signal, ref: false }).catch(() => {});
       if (signal.aborted) return;
       this.rereadFile();
       if (this.remainingMs > renewBeforeMs) continue;

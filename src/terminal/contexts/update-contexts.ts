@@ -2,7 +2,7 @@
 
 import { existsSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
-import { setTimeout as pause } from 'node:timers/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { makeDirectorySync } from '../../base/system/make-directory.js';
 import { replaceFile } from '../../base/system/replace-file.js';
 import { CommandError, CommandExit } from '../exit-codes.js';
@@ -39,7 +39,7 @@ function sessionsOf({ contexts }: Contexts, terminal: Terminal): string[] {
 }
 
 async function acquire(lock: string): Promise<void> {
-  for (const deadline = performance.now() + lockWaitMs; performance.now() < deadline; await pause(lockRetryMs)) {
+  for (const deadline = performance.now() + lockWaitMs; performance.now() < deadline; await sleep(lockRetryMs)) {
     try {
       return writeFileSync(lock, '', { flag: 'wx', mode: 0o600 });
     } catch (error) {

@@ -1,5 +1,5 @@
 /** Reads the timeline: its newest entries, and then those that are added. */
-import { setTimeout as pause } from 'node:timers/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { Code, isDenial, QuorateError } from '../../../base/errors.js';
 import type { Change, ChangePage, ChangeQuery, QuorateClient } from '../../../client/index.js';
 import type { Terminal } from '../../../terminal/terminal.js';
@@ -33,7 +33,7 @@ export async function* added(client: QuorateClient, query: ChangeQuery, terminal
   const signal = terminal.interrupted();
   let { afterId = 0 } = query;
   let reported: string | undefined;
-  while (await pause(pollEveryMs, true, { signal }).catch(() => false))
+  while (await sleep(pollEveryMs, true, { signal }).catch(() => false))
     try {
       // Moving past the entries that do not match keeps the member from searching them again.
       const [last] = (await client.changes.list({ afterId, limit: 1, signal })).changes;

@@ -1,7 +1,7 @@
 /** The endpoints that only `quorate agent` calls. See docs/internals/agent.md. */
 
 import { createHash } from 'node:crypto';
-import { setTimeout as pause } from 'node:timers/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { Key } from '../../../base/ids.js';
 import { since } from '../../../base/levels.js';
 import { limits } from '../../../base/limits.js';
@@ -224,7 +224,7 @@ function onDnsQuery(request: ConsulRequest, dns: AgentDns, end = performance.now
   if (!clientHost.hasAgent && node === '') throw consulError(403, 'Permission denied');
   dns.start();
   if (!dns.isReady && performance.now() < end) {
-    call.after(pause(dnsPollMs), () => onDnsQuery(request, dns, end));
+    call.after(sleep(dnsPollMs), () => onDnsQuery(request, dns, end));
     return;
   }
   const reply = (response: Buffer | undefined): void => {
