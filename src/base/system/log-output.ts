@@ -1,8 +1,9 @@
 /** Writes the output of a long-running process, which a full disk or a stalled reader must never stop. */
-import { constants, fstatSync, openSync, readlinkSync, write, writeSync } from 'node:fs';
+import { constants, openSync, readlinkSync, write, writeSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isatty } from 'node:tty';
 import { errorCode } from '../thrown.js';
+import { descriptorStats } from './descriptor-stats.js';
 import { killUnlessExiting } from './exit.js';
 import { platform } from './platform.js';
 
@@ -126,7 +127,7 @@ function reopenNonBlocking(fd: number): number | undefined {
   const link = `/proc/self/fd/${fd}`;
   try {
     // Opening the master side of a pseudoterminal would create a new one.
-    const isShared = isatty(fd) ? !readlinkSync(link).endsWith('ptmx') : fstatSync(fd).isFIFO();
+    const isShared = isatty(fd) ? !readlinkSync(link).endsWith('ptmx') : descriptorStats(fd).isFIFO();
     return isShared ? openSync(link, constants.O_WRONLY | constants.O_NONBLOCK | constants.O_NOCTTY) : undefined;
   } catch {
     return undefined;
@@ -150,7 +151,7 @@ export function treatStandardStreamsAsLog(): void {
   for (const stream of [process.stdout, process.stderr]) {
     if (stream.isTTY && !platform.writesTerminalsAsFiles) continue;
     // With 2>&1, a shared buffer keeps the lines in order.
-    const { dev, ino } = fstatSync(stream.fd, { bigint: true });
+    const { dev, ino } = descriptorStats(stream.fd);
     const file = ino === 0n ? `${stream.fd}` : `${dev} ${ino}`;
     const output: LogOutput =
       byFile.get(file) ?? new LogOutput(stream.fd, (lines) => output.write(`${droppedLinesMessage}: ${lines}\n`));

@@ -2,9 +2,10 @@
  * A child process with its descendants. Launchers such as npm and sh often exit before the server that they started, so
  * stopping a program means stopping all of them.
  */
-import { fstatSync, readdirSync, readFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { errorCode } from '../thrown.js';
+import { descriptorStats } from './descriptor-stats.js';
 import { platform } from './platform.js';
 
 interface Process {
@@ -89,7 +90,7 @@ export function parentOf(pid: number): number | undefined {
 
 /** Returns true if this process is a background job of the terminal that is its standard input. Linux only. */
 export function isInBackground(): boolean {
-  return platform.hasProcFs && runningProcess(String(process.pid))?.backgroundOf === fstatSync(0).rdev;
+  return platform.hasProcFs && runningProcess(String(process.pid))?.backgroundOf === Number(descriptorStats(0).rdev);
 }
 
 function runningProcesses(): Process[] {

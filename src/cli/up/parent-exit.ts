@@ -1,5 +1,6 @@
 /** Detects that the program that started this one is gone. */
-import { fstatSync } from 'node:fs';
+
+import { descriptorStats } from '../../base/system/descriptor-stats.js';
 import { isRunning } from '../../base/system/process-tree.js';
 
 const pollMs = 200;
@@ -20,6 +21,6 @@ export function onParentExit(listener: () => void): void {
  * wrapper such as npx or a shell.
  */
 export function onInputClosed(listener: () => void): void {
-  const input = fstatSync(0);
+  const input = descriptorStats(0);
   if (input.isFIFO() || input.isSocket()) process.stdin.once('end', listener).once('error', listener).resume().unref();
 }
