@@ -27,7 +27,7 @@ const tasks = {
       [...ts('tools/verify/main.ts'), 'all'],
     ],
     soak: [
-      'The same for mutants, library-mutants, canary-rates, planted, twin, fuzz and etcd-fuzz (2 h)',
+      'The same for mutants, library-mutants, canary-rates, planted, twin, histories, fuzz and etcd-fuzz (2 h)',
       { isRunner: true },
       [...ts('tools/verify/main.ts'), 'soak'],
     ],
@@ -55,6 +55,11 @@ const tasks = {
       'A state machine that restarts before each of 200,000 random entries behaves like one that never does (10 min)',
       { tier: 'soak', reads: ['src'] },
       ts('test/core/machine/twin/main.ts'),
+    ],
+    histories: [
+      "Operators' mistakes with two clusters of one name never mix their data, on 400 more seeds (5 min)",
+      { tier: 'soak', reads: ['src'] },
+      ['env', 'SEEDS=100-499', 'node', 'node_modules/vitest/vitest.mjs', 'run', 'test/replica/histories/mistakes'],
     ],
     fuzz: [
       'Fuzzes real members from a fresh seed (15 min)',

@@ -56,14 +56,14 @@ groups:
   - name: quorate-alarms
     rules:
       - alert: QuorateCriticalAlarm
-        expr: max by (job, kind, member) (quorate_alarm{kind=~"nospace|diskfull|diskstall|corrupt"})
+        expr: max by (job, kind, member) (quorate_alarm{kind=~"nospace|diskfull|diskstall|corrupt|history"})
         labels: { severity: critical }
         annotations:
           summary: Member {{ $labels.member }} has the {{ $labels.kind }} alarm.
           runbook_url: docs/operations/runbook.md#alarm-{{ $labels.kind }}
 
       - alert: QuorateAlarm
-        expr: max by (job, kind, member) (quorate_alarm{kind!~"nospace|diskfull|diskstall|corrupt"})
+        expr: max by (job, kind, member) (quorate_alarm{kind!~"nospace|diskfull|diskstall|corrupt|history"})
         for: 1m
         labels: { severity: warning }
         annotations:

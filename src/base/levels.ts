@@ -265,7 +265,7 @@ export const since = {
   lapsedApprovals: 22,
   /** A removed namespace is compacted before its name can have a new owner, and its services start without a past. */
   namespaceHandover: 22,
-  /** Every member names its history in the peer handshake, so a peer that cannot is rejected. */
+  /** Members compare their histories in the peer handshake and on open streams. */
   oneHistory: 23,
   /**
    * Open releases are parsed from their records, so a restart does not change the order of the fields in later ones.

@@ -23,6 +23,11 @@ export function newEraId(parentId: number, random: Random): number {
   return parentId - (parentId % half) + (lower === parentId % half ? half - 1 : lower);
 }
 
+/** Returns 0 for era 0. */
+export function lineageNumberOf(eraId: number): number {
+  return eraId === 0 ? 0 : 1 + Math.floor(eraId / half);
+}
+
 /** Returns undefined if the cluster has no era yet. A copy under another name is another lineage. */
 export function lineageOf(ids: Ids): string | undefined {
   if (!ids.eraId) return undefined;

@@ -6,6 +6,7 @@ import type { Credentials } from '../client/auth/credentials.js';
 import type { Joining, JoinResult } from '../member/open-member.js';
 import { clusterIdOf, memberIdOf } from '../member/settings/identity.js';
 import { type JoinFile, loadJoinFile } from '../member/settings/join-file.js';
+import type { Identity } from '../storage/store.js';
 
 export interface InvitedOptions {
   /** The parent of the member's data directory. */
@@ -39,21 +40,21 @@ export function invited(
       xds: xds && formatAddress(xds),
     },
     founds,
-    requestJoin: (storedId) =>
-      founds ? bootstrap(invitation, file, storedId, listen) : join(invitation, credentials, storedId),
+    requestJoin: (stored) =>
+      founds ? bootstrap(invitation, file, stored?.memberId, listen) : join(invitation, credentials, stored),
   };
 }
 
 async function join(
   { name, client, peer, members, stayLearner, ...tls }: JoinFile,
   credentials: Credentials,
-  storedId: number | undefined,
+  stored: Identity | undefined,
 ) {
   const { joinCluster: askToJoin } = await import('./join.js');
   return askToJoin(
     { ...credentials, endpoints: members, tls },
     { name, clientAddress: client, peerAddress: peer, stayLearner },
-    storedId,
+    stored,
   );
 }
 

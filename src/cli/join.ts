@@ -5,6 +5,8 @@ import { ExitCode, FatalError, isDenial, QuorateError } from '../base/errors.js'
 import { errorMessage } from '../base/thrown.js';
 import { type ClusterMember, type ConnectOptions, connect, type QuorateClient } from '../client/index.js';
 import type { JoinResult } from '../member/open-member.js';
+import { memberIdOf } from '../member/settings/identity.js';
+import type { Identity } from '../storage/store.js';
 import { causeIn } from '../terminal/session.js';
 
 export interface Newcomer {
@@ -12,6 +14,8 @@ export interface Newcomer {
   readonly clientAddress: string;
   readonly peerAddress: string;
   readonly stayLearner?: boolean | undefined;
+  /** The name in its settings file, if it has one. */
+  readonly clusterName?: string | undefined;
 }
 
 /** The timeout for checking whether a member is running. A running member responds much sooner. */
@@ -23,19 +27,19 @@ const tokenHint =
   '; to join, create a token with "quorate token create join --grant members --ttl 1h --out FILE" and pass it in --token-file, QUORATE_TOKEN_FILE or QUORATE_TOKEN';
 
 /**
- * @param storedId the member ID in the data directory, or undefined if the directory is empty
+ * @param stored the identity in the data directory, or undefined if the directory is empty
  * @returns undefined if the member was removed from the cluster
  * @throws FatalError if the cluster is unreachable or rejects the member
  */
 export async function joinCluster(
   cluster: ConnectOptions & { readonly endpoints: readonly string[] },
   newcomer: Newcomer,
-  storedId: number | undefined,
+  stored: Identity | undefined,
 ): Promise<JoinResult | undefined> {
   let client: QuorateClient | undefined;
   try {
     client = connect({ ...cluster, timeoutMs: 30_000 });
-    return await requestJoin(client, cluster, newcomer, storedId);
+    return await requestJoin(client, cluster, newcomer, stored);
   } catch (error) {
     if (error instanceof FatalError) throw error;
     const reason = errorMessage(error);
@@ -52,9 +56,18 @@ async function requestJoin(
   client: QuorateClient,
   cluster: ConnectOptions,
   newcomer: Newcomer,
-  storedId: number | undefined,
+  stored: Identity | undefined,
 ): Promise<JoinResult | undefined> {
-  const { members } = await client.cluster.members();
+  const [{ members }, { id: clusterId, name: clusterName }] = await Promise.all([
+    client.cluster.members(),
+    client.cluster.identity(),
+  ]);
+  if (stored && stored.clusterId !== clusterId) throw otherClusterError(newcomer);
+  // A member that was only added to a settings file has the ID that its name gives, and has never belonged.
+  const listedIds = [clusterName, newcomer.clusterName].map((each = '') => memberIdOf(each, newcomer.name));
+  const wasOnlyListed =
+    stored && listedIds.includes(stored.memberId) && !members.some(({ id }) => id === stored.memberId);
+  const storedId = wasOnlyListed ? undefined : stored?.memberId;
   const named = members.filter(({ name }) => name === newcomer.name);
   const self = named.find(storedId === undefined ? ({ learner }) => learner : ({ id }) => id === storedId);
   if (storedId !== undefined && !self) return undefined;
@@ -68,7 +81,7 @@ async function requestJoin(
     storedId === undefined
       ? await client.cluster.addMember(newcomer, { stayLearner: newcomer.stayLearner ?? false })
       : undefined;
-  const [after, { clusterId }] = await Promise.all([client.cluster.members(), client.cluster.status()]);
+  const after = await client.cluster.members();
   // Match only learners, because the voter being replaced may still have the same name and addresses.
   const { name, clientAddress } = newcomer;
   const listed = after.members.find(
@@ -104,6 +117,13 @@ function hintFor(error: unknown): string {
   if (!(error instanceof QuorateError)) return '';
   if (isDenial(error.reason)) return tokenHint;
   return /self.signed|unable to (verify|get)|signature failure/.test(error.message) ? authorityHint : '';
+}
+
+function otherClusterError({ name }: Newcomer): FatalError {
+  return new FatalError(
+    `the data directory of ${name} was created for a cluster with another name: check the addresses to join, or give ${name} a new directory`,
+    ExitCode.DATA,
+  );
 }
 
 function emptyVoterError({ name, clientAddress, peerAddress }: Newcomer): FatalError {

@@ -48,6 +48,7 @@ import { divergedError, unrecoverable } from '../storage/lost-data.js';
 import { lastRunOf, markOutdated, notRestoredError } from '../storage/outdated.js';
 import { type Api, assembleApi } from './api.js';
 import { DiskSurvey } from './disk-survey.js';
+import { HistoryAlarm, summaryOf } from './history-alarm.js';
 import { MemoryMonitor } from './memory-monitor.js';
 import type { StartupState } from './open-member.js';
 import { serveParentReadiness } from './parent-readiness.js';
@@ -94,7 +95,7 @@ export async function assemble(context: MemberContext): Promise<ComponentRunner>
     heapBytes,
     perAddress: settings.limits.connectionsPerAddress,
   });
-  const { replica, transport } = await openReplica(context, connections, (): boolean => checks.isReady());
+  const { replica, transport, historyAlarm } = await openReplica(context, connections, (): boolean => checks.isReady());
   const restoreWallClock = useWallClock(() => replica.wallMs());
   const audit = new Audit(replica, log, {
     ...settings.audit,
@@ -148,6 +149,7 @@ export async function assemble(context: MemberContext): Promise<ComponentRunner>
     audit,
     memoryChecks(context, memory),
     raftTicks(context, replica),
+    historyAlarm,
     leaderTasks(context, replica, audit, api),
     ...api.components,
     // On shutdown, leadership is transferred before the ports close, so that in-flight requests complete under the new
@@ -172,11 +174,11 @@ async function openReplica(
   context: MemberContext,
   connections: Connections,
   isReadyForWork: () => boolean,
-): Promise<{ readonly replica: MemberReplica; readonly transport: GrpcTransport }> {
+): Promise<{ readonly replica: MemberReplica; readonly transport: GrpcTransport; readonly historyAlarm: Component }> {
   const { settings, self, log, fail } = context;
   const { identity, bootstraps, members, store, stored } = context.start;
   const tickMs = tickMsOf(settings);
-  const transport = new GrpcTransport({
+  const transport: GrpcTransport = new GrpcTransport({
     self: {
       id: identity.memberId,
       name: self.name,
@@ -191,7 +193,7 @@ async function openReplica(
     incarnation: stored.incarnation,
     peerStatus: () => replica.peerStatus,
     lastRun: lastRunOf(stored),
-    onOutdated: (witness) => fail(markOutdated(self.dataDirectory, witness)),
+    onOutdated: (witness) => fail(markOutdated(self, witness)),
     restore: {
       storedId: () => replica.machine.era.restoreId,
       isUndecided: () => !replica.bootstrapped && replica.status().leader === undefined,
@@ -199,9 +201,10 @@ async function openReplica(
     onSuperseded: (peers) => {
       // Such a member can never have a quorum again, and would serve stale reads from an abandoned era.
       const voters = replica.members.filter(({ learner }) => !learner);
-      if (2 * voters.filter(({ id }) => peers.has(id)).length > voters.length)
-        fail(notRestoredError(self.dataDirectory));
+      if (2 * voters.filter(({ id }) => peers.has(id)).length > voters.length) fail(notRestoredError(self));
     },
+    summary: () => summaryOf({ replica, transport, self }),
+    onOtherCluster: (other) => historyAlarm.onOtherCluster(other),
     onDuplicate: (message) => fail(new FatalError(message, ExitCode.SETTINGS)),
     log,
     connections,
@@ -235,12 +238,14 @@ async function openReplica(
     random: Math.random,
     scheduler: { ...clock, defer: setImmediate, afterResponses: process.nextTick },
     log,
-    onFatal: (error) => fail(error instanceof DivergedLog ? divergedError(self.dataDirectory, error.message) : error),
-    onUnrecoverable: (others) => fail(unrecoverable(self.dataDirectory, stored.loss, others)),
+    onFatal: (error) => fail(error instanceof DivergedLog ? divergedError(self, error.message) : error),
+    onUnrecoverable: (others) => fail(unrecoverable(self, stored.loss, others)),
     onRemoved: context.onRemoved,
   });
   connections.onSlowAccepts = (sinceMs) => replica.reportOverload(sinceMs);
-  return { replica, transport };
+  const { settingsFile } = context.start;
+  const historyAlarm = new HistoryAlarm({ self, settingsFile, replica, transport, now: clock.now });
+  return { replica, transport, historyAlarm };
 }
 
 function apiSettings(context: MemberContext) {

@@ -77,7 +77,7 @@ export class Member {
     for (const warning of [overcommitmentOf(memoryPlan, settings, heapLimit()), allocatorWarning()])
       if (warning) log.warn({}, warning);
     const tls = settings.tls && openMemberTls(settings.tls, settings.clusterName, self.name, log);
-    assertNotOutdated(self.dataDirectory);
+    assertNotOutdated(self);
     const downMs = sinceLastWriteMs(self.dataDirectory);
     const opening = { onFatal: fail, verified: this.files };
     const start = await (this.joining

@@ -9,6 +9,8 @@ import { LevelStore } from '../storage/leveldb.js';
 import type { Verified } from '../storage/leveldb-files/open-files.js';
 import { openStore } from '../storage/member-store.js';
 import type { Identity, StoredState } from '../storage/store.js';
+import { membershipCodec } from '../wire/proto/membership.js';
+import { ignoredEdits } from './ignored-edits.js';
 import type { JoinOptions } from './settings/join.js';
 import type { MemberSettings, Settings } from './settings/settings.js';
 
@@ -19,10 +21,10 @@ export interface Joining {
   readonly founds?: boolean;
   /**
    * Sends the join request. Resolves to undefined if the member was removed.
-   * @param known the member ID stored in the data directory
+   * @param known the identity stored in the data directory. If the cluster never knew it, the result has a new ID.
    * @throws FatalError
    */
-  requestJoin(known: MemberId | undefined): Promise<JoinResult | undefined>;
+  requestJoin(known: Identity | undefined): Promise<JoinResult | undefined>;
 }
 
 /** The cluster's response to a join request. */
@@ -42,6 +44,8 @@ export interface StartupState {
   readonly identity: Identity;
   /** True if `members` is the initial membership of a new cluster. */
   readonly bootstraps: boolean;
+  /** The file that lists `members`, unless they come from the cluster. */
+  readonly settingsFile?: string;
   readonly members: readonly MemberInfo[];
   readonly store: LevelStore;
   readonly stored: StoredState;
@@ -59,19 +63,24 @@ export async function openConfigured(
   opening: OpenOptions,
   log: Log,
 ): Promise<StartupState> {
-  const identity = { clusterId: settings.clusterId, memberId: self.id, memberName: self.name };
-  const { store, stored } = await openStore(self.dataDirectory, identity, {
+  const listed = { clusterId: settings.clusterId, memberId: self.id, memberName: self.name };
+  const { store, stored } = await openStore(self.dataDirectory, listed, {
     ...opening,
     hasOthers: settings.members.length > 1,
     log,
   });
+  const { identity } = stored;
   const members = settings.members.map(({ id, name, clientAddress, peerAddress }) => ({
-    id,
+    id: id === self.id ? identity.memberId : id,
     name,
     clientAddress,
     peerAddress,
   }));
-  return { identity, bootstraps: true, members, store, stored };
+  const latest = stored.laterMemberships.at(-1);
+  const membership = latest ? membershipCodec.decode(latest.data) : stored.machine?.membership;
+  const warning = membership && ignoredEdits(settings, membership);
+  if (warning) log.warn({}, warning);
+  return { identity, bootstraps: identity.memberId === self.id, settingsFile: settings.file, members, store, stored };
 }
 
 /**
@@ -85,26 +94,23 @@ export async function openJoining(
 ): Promise<StartupState | undefined> {
   const { name, dataDirectory } = self;
   const store = new LevelStore(dataDirectory, opening);
-  let identity: Identity | undefined;
   let joinResult: JoinResult | undefined;
-  const stored = await store.open(async (found) => {
+  const stored = await store.open(async (found, isEmpty) => {
     if (found && found.memberName !== name)
       throw new FatalError(
         `data directory ${dataDirectory} belongs to member ${found.memberName}, not to ${name}: give this member its own directory`,
         ExitCode.DATA,
       );
-    identity = found;
-    if (identity) return identity;
-    joinResult = present(await joining.requestJoin(undefined), 'a new member cannot have been removed');
-    const { clusterId, memberId } = joinResult;
-    identity = { clusterId: clusterId as ClusterId, memberId: memberId as MemberId, memberName: name };
-    return identity;
+    if (found && !isEmpty) return found;
+    joinResult = await joining.requestJoin(found);
+    const { clusterId, memberId } = present(joinResult ?? found, 'a new member cannot have been removed');
+    return { clusterId: clusterId as ClusterId, memberId: memberId as MemberId, memberName: name };
   });
-  const known = present(identity, 'an open store has an identity');
+  const known = stored.identity;
   const knowsMembers = stored.machine?.membership.records !== undefined || stored.laterMemberships.length > 0;
   if (!knowsMembers && !joinResult) {
-    joinResult = await joining.requestJoin(known.memberId);
-    if (!joinResult) {
+    joinResult = await joining.requestJoin(known);
+    if (joinResult?.memberId !== known.memberId) {
       await store.close();
       return undefined;
     }

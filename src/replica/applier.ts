@@ -7,7 +7,7 @@ import type { Index, MemberId, Revision } from '../base/ids.js';
 import { KNOWN_LEVEL } from '../base/levels.js';
 import type { StateMachine } from '../core/machine/state-machine.js';
 import type { StateMachineMeta } from '../core/machine/types.js';
-import { forkRevision } from '../core/model/era.js';
+import { type Era, forkRevision } from '../core/model/era.js';
 import type { ZnodeEvent } from '../core/model/znode.js';
 import type { Entry, HardState, SnapshotMeta } from '../core/raft/types.js';
 import { replicaBounds } from './bounds.js';
@@ -178,7 +178,7 @@ export class Applier {
   }
 
   /** Receives a Raft snapshot. `offer` asks Raft whether to accept it. */
-  receive(snapshot: IncomingSnapshot, offer: () => boolean): Promise<boolean> {
+  receive(snapshot: IncomingSnapshot, offer: (era: Era) => boolean): Promise<boolean> {
     if (this.replacing) return Promise.resolve(false);
     return this.installer.receive(snapshot, offer);
   }

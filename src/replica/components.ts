@@ -59,7 +59,7 @@ export function createComponents(options: ReplicaOptions, loaded: StateMachine) 
     (): void => driver.persist(),
     options.onFatal,
   );
-  const consensus = new Consensus(options, nameOf);
+  const consensus = new Consensus(options, nameOf, machine);
   const peers = new Peers({ ...options, scheduler: { ...scheduler, wall } }, consensus.status.membership);
   const persister = new Persister(store, {
     onPersisted: (token, messages): void => driver.onPersisted(token, messages),
@@ -147,7 +147,7 @@ export function createComponents(options: ReplicaOptions, loaded: StateMachine) 
     machine,
   });
   const leaderChanges = new LeaderChanges(options, { loop, consensus, peers, monitors, leaderDuties, writes });
-  const snapshots = new SnapshotExchange(store, {
+  const snapshots = new SnapshotExchange(options, {
     loop,
     consensus,
     sender,
@@ -155,6 +155,7 @@ export function createComponents(options: ReplicaOptions, loaded: StateMachine) 
     monitors,
     reads,
     consistencyCheck,
+    nameOf,
   });
   const compactor = new Compactor(options, { consensus, applier, monitors, trimmer, writes });
   const slowDisk = new SlowDisk(options, persister, leadership, monitors);

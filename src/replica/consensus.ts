@@ -1,9 +1,11 @@
 /** Owns the Raft core, and keeps a member that may have lost its data from voting until it has caught up. */
 import type { Index, MemberId } from '../base/ids.js';
+import type { StateMachine } from '../core/machine/state-machine.js';
 import { allMembers } from '../core/raft/membership.js';
 import type { Raft } from '../core/raft/raft.js';
 import type { RaftMessage, RaftStatus, Ready } from '../core/raft/types.js';
 import { FirstContact } from './membership/first-contact.js';
+import { OwnHistory } from './membership/own-history.js';
 import { RecoveryWatch } from './membership/recovery-watch.js';
 import { electionMsOf, type ReplicaOptions } from './options.js';
 import { createRaft } from './raft-setup.js';
@@ -13,7 +15,8 @@ import type { PeerStatus } from './transport/transport.js';
 const giveUpElections = 5;
 
 export class Consensus {
-  private core: Raft;
+  readonly raft: Raft;
+  readonly history: OwnHistory;
   private cachedStatus: RaftStatus;
   private readonly firstContact: FirstContact;
   private readonly recovery: RecoveryWatch;
@@ -21,9 +24,11 @@ export class Consensus {
   constructor(
     private readonly options: ReplicaOptions,
     nameOf: (id: MemberId) => string,
+    machine: () => StateMachine,
   ) {
-    this.core = createRaft(options, options.stored.hardState);
-    this.cachedStatus = this.core.status();
+    this.raft = createRaft(options);
+    this.history = new OwnHistory(this.raft, machine, options.transport);
+    this.cachedStatus = this.raft.status();
     this.firstContact = new FirstContact(options.stored.fresh);
     this.recovery = new RecoveryWatch({
       log: options.log,
@@ -35,11 +40,6 @@ export class Consensus {
     });
   }
 
-  /** Do not keep a reference across events, because onHandshake() may replace the core. */
-  get raft(): Raft {
-    return this.core;
-  }
-
   /** The status at the last change that Raft reported. Unlike `raft.status()`, it allocates nothing, but can lag. */
   get status(): RaftStatus {
     return this.cachedStatus;
@@ -47,7 +47,7 @@ export class Consensus {
 
   refreshStatus(): RaftStatus {
     const before = this.cachedStatus;
-    this.cachedStatus = this.core.status();
+    this.cachedStatus = this.raft.status();
     this.recovery.onStatus(before, this.cachedStatus);
     return this.cachedStatus;
   }
@@ -57,39 +57,57 @@ export class Consensus {
     return this.recovery.isBehind(this.cachedStatus, applied);
   }
 
-  /** Returns true if the peer's messages must be ignored, because its handshake has not been seen yet. */
+  /**
+   * Returns true if the peer's messages must be ignored, because its handshake has not been seen yet. Without a log,
+   * only this member's own connection shows that a caller is the peer that it knows under that ID.
+   */
   isStranger(peer: MemberId): boolean {
-    return this.firstContact.isStranger(peer);
+    return this.raft.lastIndex === 0 && !this.options.transport.isConnected(peer);
   }
 
   onHandshake(peer: MemberId, status: PeerStatus): void {
     if (this.firstContact.onConnected(peer, status.bootstrapped) && !this.cachedStatus.recovering) {
       this.options.log.info({}, 'empty data directory in an existing cluster: catching up before voting');
-      this.core = createRaft(this.options, { ...this.options.stored.hardState, recovering: true });
-      this.cachedStatus = this.core.status();
+      this.startOver();
     }
     this.recovery.onConnected(peer, status);
+  }
+
+  /** Called when a peer rejects this member's log, which is uncommitted, because another history has committed. */
+  onOtherHistory(): void {
+    this.options.log.info({}, 'the cluster was bootstrapped without this member: catching up before voting');
+    this.startOver();
+  }
+
+  private startOver(): void {
+    // A leader's entries can have arrived earlier in this turn.
+    if (this.raft.status().commit > 0) return;
+    this.raft.startOver();
+    this.cachedStatus = { ...this.cachedStatus, recovering: true };
+    this.history.announce();
   }
 
   /** Skips the first election timeout once every peer has connected, unless Raft is paused at that moment. */
   campaignOnceConnected(isPaused: boolean): void {
     const peers = allMembers(this.cachedStatus.membership).filter((id) => id !== this.options.identity.memberId);
-    if (this.firstContact.completes(peers) && !isPaused) this.core.campaignEarly();
+    if (this.firstContact.completes(peers) && !isPaused) this.raft.campaignEarly();
   }
 
   step(message: RaftMessage): void {
     if (this.cachedStatus.recovering) this.recovery.onMessage(message);
-    this.core.step(message);
+    this.raft.step(message);
+    this.history.announce();
   }
 
   /** Takes Raft's pending output. */
   ready(): Ready {
-    const ready = this.core.ready();
+    this.history.announce();
+    const ready = this.raft.ready();
     this.firstContact.onReady(ready);
     return ready;
   }
 
   checkRecovery(now: number): void {
-    if (this.cachedStatus.recovering) this.recovery.tick(now, this.core.status());
+    if (this.cachedStatus.recovering) this.recovery.tick(now, this.raft.status());
   }
 }

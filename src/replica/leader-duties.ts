@@ -18,7 +18,7 @@ const displacingAlarms: ReadonlySet<AlarmKind> = new Set(['overload', 'corrupt',
 interface Dependencies {
   readonly consensus: Pick<Consensus, 'raft'>;
   readonly leadership: Pick<Leadership, 'begin' | 'end' | 'tick' | 'proposeUpkeep' | 'partition' | 'steady'>;
-  readonly peers: Pick<Peers, 'list' | 'bootstrap' | 'upgrade'>;
+  readonly peers: Pick<Peers, 'list' | 'complete' | 'upgrade'>;
   readonly monitors: Pick<Monitors, 'wallMs' | 'hasSteppedAside' | 'isFitToLead'>;
   readonly alarms: Pick<Alarms, 'list'>;
   readonly backlogs: Pick<Backlogs, 'has'>;
@@ -70,7 +70,7 @@ export class LeaderDuties {
     const { consensus, leadership, peers, monitors, consistencyCheck, persister, machine } = this.deps;
     if (monitors.hasSteppedAside()) this.handOver();
     if (consistencyCheck.differsFromMajority) consensus.raft.transferLeadership(undefined);
-    peers.bootstrap(consensus.raft);
+    peers.complete(consensus.raft);
     leadership.partition.update(this.silentMembers(), now);
     leadership.tick(this.servingMembers(), machine(), now);
     if (!persister.busy) leadership.proposeUpkeep(consensus.raft, machine(), now);

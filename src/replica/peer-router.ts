@@ -19,7 +19,7 @@ interface Dependencies {
   readonly loop: Pick<Loop, 'attempt' | 'schedule'>;
   readonly consensus: Pick<
     Consensus,
-    'raft' | 'status' | 'step' | 'isStranger' | 'onHandshake' | 'campaignOnceConnected'
+    'raft' | 'status' | 'step' | 'isStranger' | 'onHandshake' | 'onOtherHistory' | 'campaignOnceConnected'
   >;
   readonly writes: Pick<WritePath, 'onForwarded' | 'resendAll'>;
   readonly snapshots: Pick<SnapshotExchange, 'receive'>;
@@ -51,6 +51,10 @@ export class PeerRouter {
       onDisconnected: (peer, refused) => loop.attempt(() => this.onDisconnected(peer, refused)),
       onSnapshot: (snapshot) => snapshots.receive(snapshot),
       onRemoved: () => this.options.onRemoved?.(),
+      onOtherHistory: () => {
+        loop.attempt(() => consensus.onOtherHistory());
+        loop.schedule();
+      },
     });
     peers.propagate();
     if (this.options.isLocalCluster) consensus.campaignOnceConnected(monitors.isPaused);
@@ -80,6 +84,9 @@ export class PeerRouter {
       case 'disk':
         if (monitors.onReport(message) === 'paused') consensus.raft.peerGone(message.from);
         break;
+      case 'history':
+        // The transport has compared it.
+        return;
       case 'overload':
         deps.slowAccepts.onMessage(message);
         break;

@@ -1,18 +1,14 @@
 /** Creates the Raft core from the stored state and the settings. */
 
 import { Raft } from '../core/raft/raft.js';
-import type { HardState } from '../core/raft/types.js';
 import { replicaBounds } from './bounds.js';
 import { notingCodec } from './codec/membership-note.js';
+import { initialRecords } from './membership/members.js';
 import type { ReplicaOptions } from './options.js';
 
-/** @param hardState the stored hard state, or one that marks this member as recovering */
-export function createRaft(
-  { identity, members, bootstraps, stored, ...options }: ReplicaOptions,
-  hardState: HardState,
-): Raft {
-  const voters = bootstraps === false ? [] : members.map(({ id }) => id).sort((a, b) => a - b);
-  const bootstrap = { voters, outgoing: [], learners: [] };
+export function createRaft({ identity, members, bootstraps, stored, ...options }: ReplicaOptions): Raft {
+  const records = bootstraps === false ? [] : initialRecords(members);
+  const initial = { voters: records.map(({ id }) => id), outgoing: [], learners: [] };
   const membership = stored.machine?.membership ?? stored.start.membership;
   const { appendBytes, inflightAppends, inflightBytes, logTailBytes } = options.bounds ?? replicaBounds;
   return new Raft(
@@ -26,12 +22,13 @@ export function createRaft(
       inflightBytes,
       logTailBytes,
       membershipCodec: notingCodec(() => options.scheduler.wall()),
+      bootstrap: { records, isAllowed: () => options.transport.mayBootstrap?.() ?? true },
     },
     {
-      hardState,
+      hardState: stored.hardState,
       start: stored.start,
       applied: stored.machine?.appliedIndex ?? stored.start.index,
-      membership: membership.voters.length > 0 ? membership : bootstrap,
+      membership: membership.voters.length > 0 ? membership : initial,
       laterMemberships: stored.laterMemberships,
       lastIndex: stored.lastIndex,
       lastTerm: stored.lastTerm,

@@ -309,7 +309,9 @@ export class MemberReplica implements Replica {
   get peerStatus(): PeerStatus {
     const { consensus, peers, monitors } = this.components;
     const { recovering } = consensus.status;
-    return { bootstrapped: this.bootstrapped, recovering, ...peers.upgrade.version, quota: monitors.quota.own };
+    const { bootstrapped } = this;
+    const history = consensus.history.current;
+    return { bootstrapped, recovering, history, ...peers.upgrade.version, quota: monitors.quota.own };
   }
 
   // ---- monitoring ----

@@ -4,6 +4,7 @@
  */
 import { assert } from '../base/assert.js';
 import { since } from '../base/levels.js';
+import { storedRemoved } from '../wire/proto/membership.js';
 import type { AppliedWrites } from './store.js';
 
 /** The hash of a state machine that has applied nothing. */
@@ -55,7 +56,7 @@ export class ChainHash {
       this.mix(members.length);
       for (const member of members) this.number(member);
     }
-    if (membership.removed) for (const member of membership.removed) this.number(member);
+    for (const id of storedRemoved(membership)) this.number(id);
   }
 
   toString(): string {

@@ -7,9 +7,15 @@ import { isLockConflict, missingFeatureOf } from '../base/system/missing-feature
 import { raiseFileLimitHint } from '../base/system/open-files.js';
 import { errorMessage } from '../base/thrown.js';
 
+/** A member, as the messages about its directory name it. */
+export interface MemberDirectory {
+  readonly name: string;
+  readonly dataDirectory: string;
+}
+
 /** Storage does not know whether other members have the data. Without them, an empty directory starts a new cluster. */
 function recover(directory: string): string {
-  return `if other members have the data, stop this member, move its data directory aside and restart it: it will rejoin empty and catch up from them before it votes again; otherwise keep the directory, and save its data with "quorate data rescue ${directory} FILE"`;
+  return `if a majority of the members is healthy without it, stop the member that uses ${directory}, move its data directory aside and restart it: it will rejoin empty and catch up from them before it votes again; otherwise keep the directory, and save its data with "quorate data rescue ${directory} FILE"`;
 }
 
 /**

@@ -8,8 +8,9 @@ import { volumeProblemOf } from '../base/system/file-errors.js';
 import { renamePath } from '../base/system/platform.js';
 import { syncDirectory } from '../base/system/sync-directory.js';
 import { saveFirstHint } from '../base/text/rebuild-hint.js';
+import { shellWord } from '../base/text/shell-word.js';
 import { termAfterLoss } from '../core/raft/accepted-loss.js';
-import type { CorruptDirectory } from './corruption.js';
+import type { CorruptDirectory, MemberDirectory } from './corruption.js';
 import { foreign } from './corruption.js';
 import { LevelStore } from './leveldb.js';
 import type { Loss, Store, StoredState } from './store.js';
@@ -20,23 +21,27 @@ function quarantinePathOf(directory: string): string {
 }
 
 /** The error for when no majority has intact data. `others` names the other members that have also lost data. */
-export function unrecoverable(directory: string, loss: Loss | undefined, others: readonly string[]): FatalError {
+export function unrecoverable(
+  { name, dataDirectory: directory }: MemberDirectory,
+  loss: Loss | undefined,
+  others: readonly string[],
+): FatalError {
   const what = loss?.what ?? 'it was empty, but the cluster is not new';
   const whom =
     others.length === 0
       ? 'no other known member has the missing data'
       : `${others.join(' and ')} also lost data, so no majority has a complete copy`;
   return new FatalError(
-    `data directory ${directory}: ${what}; ${whom}. Restore the missing files if you have a copy, or continue with the remaining data${others.length === 0 ? '' : ' by running this on every member that fails to start'}: quorate data accept-loss ${directory}`,
+    `data directory ${directory}: ${what}; ${whom}. Restore the missing files if you have a copy, or continue with the remaining data by running this for ${name}${others.length === 0 ? '' : ' and likewise for every other member that fails to start'}, and starting ${others.length === 0 ? 'it' : 'them'} again: quorate data accept-loss ${shellWord(directory)}`,
     ExitCode.DATA,
   );
 }
 
 /** The error for a member whose applied changes the cluster has discarded, through accepted data loss or a rollback. */
-export function divergedError(directory: string, reason: string): FatalError {
+export function divergedError({ name, dataDirectory }: MemberDirectory, reason: string): FatalError {
   return foreign(
-    directory,
-    `contains changes that the cluster discarded (${reason}), because data loss was accepted or a member lost writes unnoticed. ${saveFirstHint}. Then move it aside and restart this member, which will then catch up from the others`,
+    dataDirectory,
+    `contains changes that the cluster discarded (${reason}), because data loss was accepted or a member lost writes unnoticed. ${saveFirstHint}. Then move it aside and restart ${name}, which will then catch up from the others`,
   );
 }
 
@@ -45,11 +50,11 @@ export function divergedError(directory: string, reason: string): FatalError {
  * @returns the directory's new path
  * @throws CorruptDirectory if an earlier one is still there, or if the directory cannot be renamed
  */
-export async function quarantine(damaged: CorruptDirectory): Promise<string> {
+export async function quarantine(damaged: CorruptDirectory, name: string): Promise<string> {
   const aside = quarantinePathOf(damaged.directory);
   if (await holdsFiles(aside))
     throw damaged.withAdvice(
-      `${aside} was already moved aside because it was corrupt, and repeated corruption suggests a failing disk: check or replace the disk, then remove ${aside} and restart this member`,
+      `${aside} was already moved aside because it was corrupt, and repeated corruption suggests a failing disk: check or replace the disk, then, if a majority of the members is healthy without ${name}, remove ${aside} and restart ${name}`,
     );
   await renamePath(damaged.directory, aside).catch((error: NodeJS.ErrnoException) => {
     const volume = volumeProblemOf(error);
@@ -58,7 +63,7 @@ export async function quarantine(damaged: CorruptDirectory): Promise<string> {
         `the directory could not be moved aside (${volume.cause}): ${volume.remedy} and restart this member`,
       );
     throw damaged.withAdvice(
-      `the directory could not be moved aside (${error.code}), for example because it is a mount point: if a majority of the members is healthy, move its contents elsewhere and restart this member, which will then catch up from the others`,
+      `the directory could not be moved aside (${error.code}), for example because it is a mount point: if a majority of the members is healthy, move its contents elsewhere and restart ${name}, which will then catch up from the others`,
     );
   });
   await syncDirectory(path.dirname(aside));

@@ -31,20 +31,25 @@ export async function openStore(
   const lost = hasOthers ? await lossOf(directory) : undefined;
   const store = new LevelStore(directory, { ...options, verified, lost });
   try {
-    return { store, stored: await store.open(identity) };
+    return { store, stored: await store.open(async (found) => (hasJoinedAs(identity, found) ? found : identity)) };
   } catch (error) {
     if (!(error instanceof CorruptDirectory)) throw error;
     if (!hasOthers) throw error.withAdvice(rescueAdvice(directory));
-    const aside = await quarantine(error);
+    const aside = await quarantine(error, identity.memberName);
     log.warn(
       { directory: aside },
-      `${error.what}: moved the data directory to ${aside}; this member will start empty and catch up from the others; delete ${aside} once the member has recovered`,
+      `${error.what}: moved the data directory to ${aside}; ${identity.memberName} will start empty and catch up from the others; delete ${aside} once it has recovered`,
     );
   }
   const emptyStore = new LevelStore(directory, { ...options, lost: await lossOf(directory) });
   const stored = await emptyStore.open(identity);
   await restoreAuditLog(directory);
   return { store: emptyStore, stored };
+}
+
+/** A listed member that has joined or was replaced has another ID than the one that its name gives. */
+function hasJoinedAs({ clusterId, memberName }: Identity, found: Identity | undefined): found is Identity {
+  return found?.clusterId === clusterId && found.memberName === memberName;
 }
 
 function rescueAdvice(directory: string): string {

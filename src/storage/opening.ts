@@ -75,8 +75,16 @@ export async function openDirectory(
   const { nowMs, loss, knownLevel } = circumstances;
   const stored = disk.get(keys.identity);
   const found = stored && verifier.decode(keys.identity, stored, decodeIdentity);
-  const identity = typeof wanted === 'function' ? await wanted(found) : wanted;
-  if (stored === undefined)
+  const isEmpty = !(await firstKey(disk, Buffer.of(Prefix.log), Buffer.of(Prefix.machine + 1)));
+  const identity = typeof wanted === 'function' ? await wanted(found, isEmpty) : wanted;
+  const isRenewed =
+    isEmpty &&
+    typeof wanted === 'function' &&
+    found?.clusterId === identity.clusterId &&
+    found.memberName === identity.memberName &&
+    found.memberId !== identity.memberId;
+  if (isRenewed) await erase(disk, writer);
+  if (stored === undefined || isRenewed)
     return create(disk, writer, verifier, identity, { ...circumstances, loss: loss ?? circumstances.lostBefore });
   const owner = checkIdentity(disk, verifier, stored, identity, knownLevel);
   await checkNothingElse(disk, verifier);
@@ -153,6 +161,13 @@ async function create(
     machine: undefined,
     loss,
   };
+}
+
+/** Deletes the records of a directory that has no log entries and no state. */
+async function erase(disk: Disk, writer: Writer): Promise<void> {
+  const batch = disk.batch();
+  for (const key of [...Object.values(keys), generationKey(Prefix.start, FIRST_GENERATION)]) batch.del(key);
+  await writer.write(batch, true);
 }
 
 /** Sets the recovering flag, because the member may have forgotten votes and acknowledgments. */

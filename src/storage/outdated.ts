@@ -5,7 +5,9 @@
 import { existsSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import type { FatalError } from '../base/errors.js';
-import { foreign } from './corruption.js';
+import { restoreSteps } from '../base/text/history-advice.js';
+import { shellWord } from '../base/text/shell-word.js';
+import { foreign, type MemberDirectory } from './corruption.js';
 import type { StoredState } from './store.js';
 
 const MARKER = 'outdated';
@@ -19,27 +21,27 @@ export function lastRunOf({ fresh, hardState, lastIndex, previousIncarnation }: 
   return { incarnation: previousIncarnation, term: hardState.term, index: lastIndex };
 }
 
-export function markOutdated(directory: string, witness: string): FatalError {
+export function markOutdated(member: MemberDirectory, witness: string): FatalError {
   const reason = `${witness} has seen this member with newer data\n`;
-  writeFileSync(path.join(directory, MARKER), reason, { flush: true });
-  return outdated(directory);
+  writeFileSync(path.join(member.dataDirectory, MARKER), reason, { flush: true });
+  return outdated(member);
 }
 
 /** @throws FatalError with exit code DATA if the directory is marked as outdated */
-export function assertNotOutdated(directory: string): void {
-  if (existsSync(path.join(directory, MARKER))) throw outdated(directory);
+export function assertNotOutdated(member: MemberDirectory): void {
+  if (existsSync(path.join(member.dataDirectory, MARKER))) throw outdated(member);
 }
 
-export function notRestoredError(directory: string): FatalError {
+export function notRestoredError({ name, dataDirectory }: MemberDirectory): FatalError {
   return foreign(
-    directory,
-    'is not part of the restored cluster: a majority of the members were restored from a backup without it. It may hold writes that the backup lacks, so move it aside instead of deleting it, and restart the member',
+    dataDirectory,
+    `is not part of the restored cluster: a majority of the members were restored from a backup without ${name}. It may hold writes that the backup lacks, so do not delete it. To go on with the restored cluster, move it aside and restart ${name}. To go on with this data instead, run "quorate data rescue ${shellWord(dataDirectory)} FILE", stop all members, ${restoreSteps}`,
   );
 }
 
-function outdated(directory: string): FatalError {
+function outdated({ name, dataDirectory }: MemberDirectory): FatalError {
   return foreign(
-    directory,
-    'is an outdated copy: this member has participated in the cluster since it was made, so voting with it would be unsafe. Restore the current directory, or move this one aside and restart the member. To roll the whole cluster back, use "quorate snapshot restore"',
+    dataDirectory,
+    `is an outdated copy: ${name} has participated in the cluster since it was made, so voting with it would be unsafe. Restore the current directory, or move this one aside and restart ${name}. To roll the whole cluster back, use "quorate backup restore"`,
   );
 }

@@ -385,7 +385,15 @@ export class RecordStore implements Store {
     const fresh = hardState === undefined && lastIndex === 0 && machine === undefined;
     const log = { start, lastIndex, lastTerm, tail, laterMemberships };
     const starts = { boots, incarnation, previousIncarnation: found.previousIncarnation };
-    return { fresh, hardState: hardState ?? NEVER_VOTED, ...log, machine, ...starts, loss: found.loss };
+    return {
+      identity: found.owner,
+      fresh,
+      hardState: hardState ?? NEVER_VOTED,
+      ...log,
+      machine,
+      ...starts,
+      loss: found.loss,
+    };
   }
 
   private async clearGeneration(generation: number): Promise<void> {

@@ -7,10 +7,12 @@ import { clusterTime, index, keyOf, type LeaseId, type MemberId, type Principal,
 import { since } from '../base/levels.js';
 import type { Command } from '../core/machine/commands/all.js';
 import type { BulkState, LeaseState, OriginState, RequestState, StateMachineMeta } from '../core/machine/types.js';
+import { ERA_RECORD, type Era } from '../core/model/era.js';
 import { type Entry, entryKinds, type HardState, type Membership, type SnapshotMeta } from '../core/raft/types.js';
 import { DecodeError } from '../wire/proto/decode-error.js';
 import * as wire from '../wire/proto/gen/internal.js';
 import { membershipOf, membershipRecord } from '../wire/proto/membership.js';
+import { reading } from '../wire/proto/reader.js';
 import { CHECKSUM_BYTES, intactValue } from './checksum.js';
 import type { RecordBuffer } from './record-buffer.js';
 import { bulkFromRecord, bulkToRecord, outcomeFromRecord, outcomeToRecord } from './results.js';
@@ -200,6 +202,15 @@ export function decodeSnapshotRecord(key: Buffer, value: Buffer): SnapshotRecord
     default:
       throw new DecodeError('its record kind is unknown');
   }
+}
+
+/**
+ * Returns the era if this is its record.
+ * @throws DecodeError
+ */
+export function eraIn(record: SnapshotRecord): Era | undefined {
+  if (record.kind !== 'named' || record.name !== ERA_RECORD) return undefined;
+  return reading('era', () => JSON.parse(record.json ?? '') as Era);
 }
 
 /** The field number of each command kind in the Command message. */

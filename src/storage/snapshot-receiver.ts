@@ -4,11 +4,12 @@
 import { createHash } from 'node:crypto';
 import { assert } from '../base/assert.js';
 import { limits } from '../base/limits.js';
+import { noEra } from '../core/model/era.js';
 import type { HardState, SnapshotMeta } from '../core/raft/types.js';
 import { DecodeError } from '../wire/proto/decode-error.js';
 import type { Disk, DiskBatch } from './disk.js';
 import { RecordBuffer } from './record-buffer.js';
-import { decodeSnapshotRecord, decodeStoredMeta, type StoredMeta } from './records.js';
+import { decodeSnapshotRecord, decodeStoredMeta, eraIn, type StoredMeta } from './records.js';
 import { begin, GENERATION_BYTES, Kind } from './schema.js';
 import { FRAME_BYTES } from './snapshot-stream.js';
 import { SnapshotError, type StagedSnapshot, type StoredState } from './store.js';
@@ -26,6 +27,7 @@ export interface Installer {
 }
 
 export class SnapshotReceiver implements StagedSnapshot {
+  era = noEra;
   private readonly hash = createHash('sha256');
   private readonly out = new RecordBuffer();
   private rest: Buffer = Buffer.alloc(0);
@@ -118,7 +120,7 @@ export class SnapshotReceiver implements StagedSnapshot {
     this.out.finish();
     try {
       if (suffix.length === 1 && suffix[0] === Kind.state) this.state = this.checkLevel(decodeStoredMeta(value));
-      else decodeSnapshotRecord(Buffer.concat([ZEROS, suffix]), value);
+      else this.era = eraIn(decodeSnapshotRecord(Buffer.concat([ZEROS, suffix]), value)) ?? this.era;
     } catch (error) {
       if (error instanceof DecodeError) throw new SnapshotError(`invalid snapshot: ${error.message}`);
       throw error;

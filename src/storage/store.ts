@@ -5,6 +5,7 @@
 import type { FatalError } from '../base/errors.js';
 import type { ClusterId, Index, MemberId, Revision } from '../base/ids.js';
 import type { StateMachineMeta, VersionReader, VersionRef, Write } from '../core/machine/types.js';
+import type { Era } from '../core/model/era.js';
 import type { KeyVersion } from '../core/model/key-version.js';
 import type { Entry, HardState, Membership, SnapshotMeta } from '../core/raft/types.js';
 import type { DiskUsage } from './disk.js';
@@ -18,9 +19,9 @@ export interface Identity {
 
 /**
  * Chooses a data directory's identity, given the stored one or undefined for a new directory. Used by members that
- * learn their identity from the cluster.
+ * learn their identity from the cluster. A directory without log entries (`isEmpty`) can be given another one.
  */
-export type IdentityChoice = (found: Identity | undefined) => Promise<Identity>;
+export type IdentityChoice = (found: Identity | undefined, isEmpty: boolean) => Promise<Identity>;
 
 /** The atomic write of one turn of the replica loop. It is synced only if it has entries or `syncHardState` is set. */
 export interface StoreBatch {
@@ -46,6 +47,7 @@ export interface Loss {
 
 /** The persisted state that open() returns. */
 export interface StoredState {
+  readonly identity: Identity;
   /**
    * True if the directory has no hard state, entries or state machine data, so the member has never taken part in Raft.
    */
@@ -222,6 +224,8 @@ export class SnapshotError extends Error {
 
 /** A snapshot that is being received. It is invisible until commit(). */
 export interface StagedSnapshot {
+  /** The era in the records that have been written. */
+  readonly era: Era;
   write(chunk: Uint8Array): Promise<void>;
   /**
    * Replaces the log and the state machine with the snapshot in one atomic synced write. The log then starts and ends

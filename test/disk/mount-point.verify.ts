@@ -16,7 +16,7 @@ test('a corrupt mount point is left intact, and the error says how to recover', 
     rmdirSync(directory);
   });
   writeFileSync(path.join(directory, 'CURRENT'), 'x');
-  await expect(quarantine(corruption(directory, 'CURRENT is corrupt'))).rejects.toMatchObject({
+  await expect(quarantine(corruption(directory, 'CURRENT is corrupt'), 'n1')).rejects.toMatchObject({
     exitCode: ExitCode.DATA,
     message: expect.stringMatching(/CURRENT is corrupt.*EBUSY.*move its contents elsewhere/),
   });

@@ -53,7 +53,7 @@ test('a data directory cannot be created, restored or moved aside', async (conte
   await remount('ro');
   cluster.boot('n1');
   await expectExit(cluster);
-  await expect(quarantine(corruption(path.join(volume, 'n1'), 'it is corrupt'))).rejects.toThrow(cause);
+  await expect(quarantine(corruption(path.join(volume, 'n1'), 'it is corrupt'), 'n1')).rejects.toThrow(cause);
 
   const settings = await readFile(cluster.settingsPath, 'utf8');
   await writeFile(cluster.settingsPath, settings.replace('data: data', 'data: data/new/nested'));

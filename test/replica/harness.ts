@@ -267,7 +267,7 @@ export class TestMember {
   }
 }
 
-const wholeRange: RangeQuery = {
+export const wholeRange: RangeQuery = {
   kind: 'range',
   key: '' as Key,
   end: undefined,

@@ -15,8 +15,8 @@ it('quarantines a corrupt directory only once, and touches neither directory the
   };
   await fill('first');
   const damaged = corruption(directory, 'a table is damaged');
-  const aside = await quarantine(damaged);
+  const aside = await quarantine(damaged, 'n1');
   await fill('second');
-  await expect(quarantine(damaged)).rejects.toThrow('repeated corruption suggests a failing disk');
+  await expect(quarantine(damaged, 'n1')).rejects.toThrow('repeated corruption suggests a failing disk');
   expect([await readdir(aside), await readdir(directory)]).toEqual([['first'], ['second']]);
 });

@@ -38,9 +38,14 @@ export function noQuorum({ hasQuorum }: ClusterFacts): Occurrence[] {
   ];
 }
 
-/** Alarms with the same message are one problem. The message includes the remedy. */
+/** Alarms with the same message are one problem. In a history alarm, each member puts its own figures in parentheses. */
+function problemOf({ kind, message }: AlarmFacts): string {
+  return `${kind} ${kind === 'history' ? message.replace(/\([^()]*\)/g, '') : message}`;
+}
+
+/** The message includes the remedy. */
 export function alarms(facts: Pick<ClusterFacts, 'alarms'>): Occurrence[] {
-  return [...groupBy(facts.alarms, ({ kind, message }) => `${kind} ${message}`).values()].flatMap((same) => {
+  return [...groupBy(facts.alarms, problemOf).values()].flatMap((same) => {
     const affected = same.map(({ member }) => member);
     return same.slice(0, 1).map(({ kind, message }) => ({
       subject: `${kind} ${affected.join()}`,

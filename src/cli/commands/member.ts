@@ -9,6 +9,7 @@ import { requestTermination } from '../../base/system/termination-signals.js';
 import type { Credentials, TlsOptions } from '../../client/index.js';
 import { loadSettings } from '../../member/settings/settings.js';
 import type { MemberStart } from '../../member/start-member.js';
+import type { Identity } from '../../storage/store.js';
 import { givenCredentials } from '../../terminal/call.js';
 import { address, endpoints, filePath, size } from '../../terminal/parse.js';
 import type { Terminal } from '../../terminal/terminal.js';
@@ -167,11 +168,11 @@ function joining(
       insecure: insecure ?? false,
       settingsPath: settings,
     },
-    requestJoin: async (known: number | undefined) => {
+    requestJoin: async (known: Identity | undefined) => {
       const { joinCluster: askToJoin } = await import('../join.js');
       return askToJoin(
         { ...credentials, endpoints: join, tls: tlsOf(settings, name) },
-        { name, clientAddress, peerAddress, stayLearner },
+        { name, clientAddress, peerAddress, stayLearner, clusterName: settings && loadSettings(settings).clusterName },
         known,
       );
     },

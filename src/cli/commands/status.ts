@@ -12,7 +12,14 @@ import {
   type Servers,
   statusTimeoutOf,
 } from '../../terminal/call.js';
-import { inOrder, lateAdvice, leaderOf, type MemberView, memberViews } from '../../terminal/connect/member-views.js';
+import {
+  hasHistoryAlarm,
+  inOrder,
+  lateAdvice,
+  leaderOf,
+  type MemberView,
+  memberViews,
+} from '../../terminal/connect/member-views.js';
 import { loggedIn } from '../../terminal/connect/one-login.js';
 import { CommandError, CommandExit } from '../../terminal/exit-codes.js';
 import { type Color, paint, paintRows } from '../../terminal/output/colors.js';
@@ -40,8 +47,8 @@ export function statusCommand(terminal: Terminal): Command {
     .addHelpText(
       'after',
       `
-The exit code is 0 if a majority of the members agree on a leader, and 5 otherwise. A member counts as unreachable
-if it does not respond within 2s, or within --timeout if you specify it.
+The exit code is 0 if a majority of the members agree on a leader, and 5 otherwise, or if a member belongs to another
+cluster. A member counts as unreachable if it does not respond within 2s, or within --timeout if you specify it.
 
 Examples:
   quorate status
@@ -68,6 +75,14 @@ Examples:
             : `no member responds: ${causeIn(cause)}`;
         throw new CommandError(message, CommandExit.UNAVAILABLE);
       }
+      const outside = members.flatMap(({ status }) =>
+        status && status.leaderName !== leader && hasHistoryAlarm(status) ? status.name : [],
+      );
+      if (outside.length > 0)
+        throw new CommandError(
+          `the members are not one cluster: see the history alarm of ${namesText(outside)}`,
+          CommandExit.UNAVAILABLE,
+        );
     });
 }
 

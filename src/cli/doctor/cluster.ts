@@ -2,7 +2,13 @@
 import { isStarved } from '../../base/cpu-shortage.js';
 import { packageVersion } from '../../base/package.js';
 import type { MemberStatus } from '../../client/index.js';
-import { inOrder, lateAdvice, leaderOf, type MemberView } from '../../terminal/connect/member-views.js';
+import {
+  hasHistoryAlarm,
+  inOrder,
+  lateAdvice,
+  leaderOf,
+  type MemberView,
+} from '../../terminal/connect/member-views.js';
 import { size } from '../../terminal/output/table.js';
 import { causeIn } from '../../terminal/session.js';
 import {
@@ -159,9 +165,12 @@ function examineMember(
       name,
       stateOf(false, isPartitioned),
       ports,
-      'the members must be able to reach each other\'s peer ports, which "quorate cluster members" lists',
+      hasHistoryAlarm(status)
+        ? 'its peers reject it: see its history alarm'
+        : 'the members must be able to reach each other\'s peer ports, which "quorate cluster members" lists',
     ),
     status.appliedIndex === 0 &&
+      !hasHistoryAlarm(status) &&
       finding(
         'members',
         name,

@@ -29,7 +29,7 @@ export function termAfterLoss(known: Term): Term {
 }
 
 /** Returns true if data loss was accepted between two terms. */
-export function wasLossAccepted(earlier: number, later: Term): boolean {
+export function wasLossAccepted(earlier: number, later: number): boolean {
   return later - earlier >= SKIPPED_TERMS;
 }
 

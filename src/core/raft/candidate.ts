@@ -1,6 +1,7 @@
 /** The pre-candidate and candidate roles (Raft §5.2, dissertation §9.6). */
 import type { MemberId, Term } from '../../base/ids.js';
 import { mustWaitForVoters } from './accepted-loss.js';
+import { mustNotBootstrap } from './bootstrap.js';
 import { allVoters, isVoter } from './membership.js';
 import { tally } from './quorum.js';
 import { becomeCandidate, becomeFollower, becomeLeader, becomePreCandidate } from './roles.js';
@@ -10,6 +11,7 @@ import type { PreVoteReply, VoteReply } from './types.js';
 /** Starts a pre-vote. Called when the election timer expires or the leader's process is known to have exited. */
 export function onElectionTimeout(raft: RaftState): void {
   if (!raft.electable) return;
+  if (mustNotBootstrap(raft, raft.log.last)) return;
   becomePreCandidate(raft);
   raft.votes.set(raft.id, true);
   for (const to of allVoters(raft.membership)) sendPreVoteRequest(raft, to);

@@ -5,6 +5,7 @@
  * moment at which two disjoint majorities could decide independently.
  */
 import { assert } from '../../base/assert.js';
+import { newHistoryId } from '../../base/history-id.js';
 import type { Index, MemberId } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
 import { allMembers, enterJoint, isVoter, leaveJoint, recordRemoved } from './membership.js';
@@ -26,6 +27,10 @@ export function changeMembership(raft: RaftState, change: MembershipChange): Cha
     case 'bootstrap':
       return raft.membership.records === undefined
         ? append(raft, { ...raft.membership, records: change.records, removed: [] })
+        : done(raft);
+    case 'identify':
+      return raft.membership.historyId === undefined
+        ? append(raft, { ...raft.membership, historyId: newHistoryId('added', raft.options.random) })
         : done(raft);
     case 'add':
       return addLearner(raft, change.record);

@@ -103,7 +103,8 @@ export function onHeartbeat(raft: RaftState, message: Heartbeat): void {
   // A recovering member may have voted for a newer leader before its data loss, so it must not confirm leadership.
   const readRound = raft.recovering ? 0 : message.readRound;
   const { id: from, term, persistence } = raft;
-  raft.send({ kind: 'heartbeatReply', from, to: message.from, term, readRound, recovering: persistence.recovering });
+  const recovering = raft.recovering || persistence.recovering;
+  raft.send({ kind: 'heartbeatReply', from, to: message.from, term, readRound, recovering });
   // Request the recovery read index only after the heartbeat reply, which tells the leader to discard acknowledgments
   // from before the data loss.
   raft.recovery?.ask(raft);

@@ -30,6 +30,11 @@ export class MembershipLog {
     return this.newest.membership;
   }
 
+  /** The latest configuration that is known to be committed, or the one from the settings. */
+  get lastCommitted(): Membership {
+    return (this.configs[0] as ConfigEntry).membership;
+  }
+
   /** The log index of the current configuration, or 0 if it came from the settings or a snapshot. */
   get index(): Index {
     return this.newest.index;
@@ -84,7 +89,7 @@ export class MembershipLog {
    * kept.
    */
   reset(membership: Membership): void {
-    const known = membership.voters.length > 0 ? membership : (this.configs[0] as ConfigEntry).membership;
+    const known = membership.voters.length > 0 ? membership : this.lastCommitted;
     this.newest = { index: 0 as Index, membership: known };
     this.configs = [this.newest];
   }

@@ -7,6 +7,7 @@
  */
 import { assert, unreachable } from '../../base/assert.js';
 import type { Index, MemberId, Term } from '../../base/ids.js';
+import { awaitsFirstCommit, startOver } from './bootstrap.js';
 import {
   campaignEarly,
   onElectionTimeout,
@@ -47,6 +48,7 @@ import type {
   EntriesWanted,
   Entry,
   FollowerStatus,
+  Membership,
   MembershipChange,
   RaftMessage,
   RaftOptions,
@@ -94,11 +96,13 @@ export class Raft {
 
   /**
    * Appends one entry for each element of `datas`.
-   * @returns the index of the last entry, or undefined if this member is not the leader or is transferring leadership
+   * @returns the index of the last entry, or undefined if this member is not the leader, is transferring leadership, or
+   * is waiting for the first commit of a new cluster
    */
   propose(payloads: readonly Uint8Array[], kind: 'commands' | 'level' = 'commands'): Index | undefined {
     const raft = this.state;
     if (raft.role !== 'leader' || raft.transferTarget !== undefined) return undefined;
+    if (kind === 'commands' && awaitsFirstCommit(raft)) return undefined;
     for (let at = 0; at < payloads.length; at++) {
       const data = payloads[at] as Uint8Array;
       raft.log.push({ index: (raft.log.last + 1) as Index, term: raft.term, kind, data });
@@ -174,6 +178,15 @@ export class Raft {
     becomeFollower(this.state, this.state.term, undefined);
   }
 
+  /**
+   * Reports that the cluster has a history that this member's log is not part of, so the member may have lost data.
+   * Nothing in its log may be committed.
+   */
+  startOver(): void {
+    this.forgetLeader();
+    startOver(this.state);
+  }
+
   /** Reports a new connection to a member. Messages sent earlier may have been lost. */
   peerConnected(id: MemberId): void {
     const raft = this.state;
@@ -239,6 +252,19 @@ export class Raft {
     if (term > raft.term) becomeFollower(raft, term, from);
     onLeaderContact(raft, from);
     return onSnapshot(raft, meta);
+  }
+
+  get lastIndex(): Index {
+    return this.state.log.last;
+  }
+
+  /** The term of entry 1. Undefined if the log is empty, and possibly once that entry is committed. */
+  get firstTerm(): Term | undefined {
+    return this.state.log.termAt(1 as Index);
+  }
+
+  get committedMembership(): Membership {
+    return this.state.memberships.lastCommitted;
   }
 
   get firstIndex(): Index {

@@ -1,5 +1,6 @@
 /** Builds a Ready, the batch of work that the replica must do next, from the Raft state. */
 import type { Index } from '../../base/ids.js';
+import { awaitsFirstCommit } from './bootstrap.js';
 import { broadcastHeartbeat } from './leader.js';
 import { beginReadRound } from './read-index.js';
 import { replicate } from './replication.js';
@@ -43,10 +44,11 @@ export function takeReady(raft: RaftState): Ready {
   const changed = hardStateChanged(raft);
   const before = raft.handedHardState;
   if (changed || install !== undefined) raft.handedHardState = hardStateOf(raft);
-  // Persisting the hard state is optional if only the commit index has changed.
+  // Persisting the hard state is optional if only the commit index has changed, except for the first commit.
   const optional =
     changed &&
     install === undefined &&
+    !awaitsFirstCommit(raft, before.commit) &&
     before.term === raft.term &&
     before.votedFor === raft.votedFor &&
     before.recovering === raft.recovering;

@@ -31,7 +31,11 @@ export class Recovery {
   private askedAt = Number.NEGATIVE_INFINITY;
   private askedIn = 0;
 
-  constructor(random: () => number) {
+  /** @param startedAt the tick at which the loss was noticed */
+  constructor(
+    random: () => number,
+    private readonly startedAt = 0,
+  ) {
     this.token = 1 + Math.floor(random() * (TOKENS - 1));
   }
 
@@ -55,7 +59,7 @@ export class Recovery {
 
   isComplete(raft: RaftState): boolean {
     if (this.target === undefined || Math.min(raft.commit, raft.log.persisted) < this.target) return false;
-    return raft.now >= longestCandidacy(raft);
+    return raft.now - this.startedAt >= longestCandidacy(raft);
   }
 }
 

@@ -1,6 +1,7 @@
 /** Role transitions (Raft figure 4). Each one resets the state for the new role and sends no election messages. */
 import { assert } from '../../base/assert.js';
 import type { Index, MemberId, Term } from '../../base/ids.js';
+import { appendFirstEntry } from './bootstrap.js';
 import { allMembers } from './membership.js';
 import { Progress } from './progress.js';
 import { failReads } from './read-index.js';
@@ -76,8 +77,9 @@ export function becomeLeader(raft: RaftState): void {
   raft.heartbeatElapsed = 0;
   raft.preVoteRounds = 0;
   raft.statusChanged = true;
-  const next = (raft.log.last + 1) as Index;
   trackMembers(raft);
+  appendFirstEntry(raft);
+  const next = (raft.log.last + 1) as Index;
   raft.log.push({ index: next, term: raft.term, kind: 'noop', data: noData });
   raft.replicationDue = true;
 }

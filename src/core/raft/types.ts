@@ -57,6 +57,8 @@ export interface Membership {
   readonly records?: readonly MemberRecord[];
   /** Members that were removed, oldest first. */
   readonly removed?: readonly MemberId[];
+  /** See base/history-id.ts. It never changes once it is committed. */
+  readonly historyId?: number;
 }
 
 /** Encodes a configuration as the data of a 'membership' entry. */
@@ -68,8 +70,10 @@ export interface MembershipCodec {
 
 /** The membership changes that the leader accepts. */
 export type MembershipChange =
-  /** Writes the initial members from the settings to the log. This happens once per cluster. */
+  /** Writes the initial members from the settings to a log that began without them. */
   | { readonly kind: 'bootstrap'; readonly records: readonly MemberRecord[] }
+  /** Adds an ID to a history that began without one. */
+  | { readonly kind: 'identify' }
   /** Adds a learner. */
   | { readonly kind: 'add'; readonly record: MemberRecord }
   /** Promotes a caught-up learner to voter. */
@@ -228,6 +232,8 @@ export interface RaftOptions {
   /** The memory budget for caching entries that are already persisted and applied. */
   readonly logTailBytes: number;
   readonly membershipCodec: MembershipCodec;
+  /** The initial members, for the first entry of a log, and whether a leader may be elected to write it. */
+  readonly bootstrap?: { readonly records: readonly MemberRecord[]; isAllowed(): boolean } | undefined;
 }
 
 /** The state that the replica restored from disk. */

@@ -1,5 +1,6 @@
 /** Handlers for vote and pre-vote requests. They apply in every role. */
 import type { MemberId } from '../../base/ids.js';
+import { mustNotBootstrap } from './bootstrap.js';
 import { awaitsDisks, supportCandidate } from './disk-pace.js';
 import { onCampaigner } from './missing-voters.js';
 import type { RaftState } from './state.js';
@@ -7,6 +8,7 @@ import type { PreVoteRequest, VoteRequest } from './types.js';
 
 /** Replies whether this member would vote for the sender. Changes neither the term nor the vote (dissertation §9.6). */
 export function onPreVoteRequest(raft: RaftState, message: PreVoteRequest): void {
+  if (mustNotBootstrap(raft, message.lastIndex)) return;
   onCampaigner(raft, message);
   const open = message.term > raft.term || (message.term === raft.term && canVoteFor(raft, message.from));
   const granted =
@@ -41,6 +43,7 @@ function winsTieBreak(raft: RaftState, rival: PreVoteRequest): boolean {
  * Handles RequestVote (Raft §5.2, §5.4.1). The term has already been adopted. A granted vote is sent once persisted.
  */
 export function onVoteRequest(raft: RaftState, message: VoteRequest): void {
+  if (mustNotBootstrap(raft, message.lastIndex)) return;
   const granted =
     message.term === raft.term &&
     canVoteFor(raft, message.from) &&

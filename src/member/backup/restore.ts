@@ -21,7 +21,7 @@ import type { LeaseState } from '../../core/machine/types.js';
 import { AUDIT_HEAD_RECORDS } from '../../core/model/audit-head.js';
 import { ERA_RECORD, type Era, noEra, restoredEra } from '../../core/model/era.js';
 import type { HardState, Membership, SnapshotMeta } from '../../core/raft/types.js';
-import { encodeStoredMeta, type StoredMeta } from '../../storage/records.js';
+import { encodeStoredMeta, eraIn, type StoredMeta } from '../../storage/records.js';
 import { Kind } from '../../storage/schema.js';
 import type { Store } from '../../storage/store.js';
 import { memberIdOf, restoreIdOf } from '../settings/identity.js';
@@ -97,7 +97,7 @@ export async function restoreSnapshot({
   const summary = await inspectSnapshot(file, (record) => {
     survey.add(record);
     revived.add(record);
-    if (record.kind === 'named' && record.name === ERA_RECORD && record.json) era = JSON.parse(record.json);
+    era = eraIn(record) ?? era;
   });
   if (isDrill) assertNewClusterName(file, summary, settings);
   if (summary.memoryBytes > maxBytes) throw tooLargeError(file, summary.memoryBytes, maxBytes);
@@ -147,7 +147,7 @@ async function assertEmpty(directory: string): Promise<void> {
   });
   if (names.length === 0) return;
   throw new FatalError(
-    `data directory ${directory} is not empty: a snapshot can only be restored into an empty directory; move it away or choose another location with --data`,
+    `data directory ${directory} is not empty: a snapshot can only be restored into an empty directory; stop its member and move it aside, or choose another location with --data. A restore starts a new cluster, so every member needs one. To repair one member beside a healthy majority, restart it with an empty directory instead`,
     ExitCode.DATA,
   );
 }

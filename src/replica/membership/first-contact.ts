@@ -13,11 +13,6 @@ export class FirstContact {
   /** @param pristine true if this member has no stored vote and no log entries */
   constructor(private pristine: boolean) {}
 
-  /** Whether messages from this peer must be ignored because its handshake has not been seen yet. */
-  isStranger(peer: MemberId): boolean {
-    return this.pristine && !this.heard.has(peer);
-  }
-
   /** Records a connection to a peer. Returns true if it shows that this member may have lost data. */
   onConnected(peer: MemberId, bootstrapped: boolean): boolean {
     this.heard.add(peer);

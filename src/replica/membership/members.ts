@@ -5,8 +5,7 @@
  */
 import { createHash } from 'node:crypto';
 import type { MemberId } from '../../base/ids.js';
-import { allMembers } from '../../core/raft/membership.js';
-import type { MemberRecord, Membership } from '../../core/raft/types.js';
+import type { MemberRecord, Membership, MembershipChange } from '../../core/raft/types.js';
 import { noMembers } from '../../wire/proto/membership.js';
 import type { PeerAddress } from '../transport/transport.js';
 import type { MemberInfo } from '../types.js';
@@ -93,21 +92,21 @@ export class Members {
     return this.initial.find(({ id }) => id === record.id) ?? record;
   }
 
-  /**
-   * Returns the records for the first leader's bootstrap entry. Returns undefined if the cluster is already
-   * bootstrapped or a member is unknown.
-   */
-  toBootstrap(): readonly MemberRecord[] | undefined {
-    if (this.effective.records) return undefined;
-    const records: MemberRecord[] = [];
-    for (const id of allMembers(this.effective)) {
-      const info = this.initial.find((member) => member.id === id);
-      if (!info) return undefined;
-      const { name, clientAddress, peerAddress } = info;
-      records.push({ id, name, clientAddress, peerAddress, promote: false, replaces: undefined });
-    }
-    return records;
+  /** Returns the change that completes a membership from an earlier version or a backup, if it needs one. */
+  completion(): MembershipChange | undefined {
+    const { records, historyId } = this.effective;
+    if (!records) return this.bootstraps ? { kind: 'bootstrap', records: initialRecords(this.initial) } : undefined;
+    return historyId === undefined ? { kind: 'identify' } : undefined;
   }
+}
+
+/** Returns the records of a new cluster's members, ordered by ID. */
+export function initialRecords(members: readonly MemberInfo[]): readonly MemberRecord[] {
+  return members
+    .map(({ id, name, clientAddress, peerAddress }) => {
+      return { id, name, clientAddress, peerAddress, promote: false, replaces: undefined };
+    })
+    .sort((a, b) => a.id - b.id);
 }
 
 /**

@@ -130,10 +130,10 @@ export class Peers {
     this.changes.resendAll();
   }
 
-  /** Writes the initial membership to the log. Only the cluster's first leader does this. */
-  bootstrap(raft: Raft): void {
-    const records = this.members.toBootstrap();
-    if (records) raft.changeMembership({ kind: 'bootstrap', records });
+  /** On the leader, adds the initial members and the history ID to a log that began without them. */
+  complete(raft: Raft): void {
+    const change = this.members.completion();
+    if (change) raft.changeMembership(change);
   }
 
   /** Sets the latest membership in the log. */

@@ -21,6 +21,7 @@ export const alarmKinds = [
   'webhook',
   'issuer',
   'evacuation',
+  'history',
 ] as const;
 export type AlarmKind = (typeof alarmKinds)[number];
 
@@ -32,6 +33,7 @@ export const localAlarmKinds: ReadonlySet<string> = new Set<AlarmKind>([
   'masterkey',
   'mount',
   'issuer',
+  'history',
 ]);
 
 export interface Alarm {

@@ -7,6 +7,7 @@ import { heapMiBFor } from '../../base/system/memory.js';
 import type { BoundsAt } from '../../core/machine/bounds.js';
 import { memoryOfKey } from '../../core/machine/footprint.js';
 import { StateMachine } from '../../core/machine/state-machine.js';
+import type { Era } from '../../core/model/era.js';
 import type { HardState, SnapshotMeta } from '../../core/raft/types.js';
 import type { Store, StoredState } from '../../storage/store.js';
 import type { ReplicaBounds } from '../bounds.js';
@@ -78,7 +79,7 @@ export class Installer {
    * false if it is rejected or incomplete. A snapshot from a newer leader aborts a transfer in progress, because the
    * old one would be rejected and its sender may be partitioned and never finish.
    */
-  async receive(snapshot: IncomingSnapshot, offer: () => boolean): Promise<boolean> {
+  async receive(snapshot: IncomingSnapshot, offer: (era: Era) => boolean): Promise<boolean> {
     const earlier = this.receiving;
     if (earlier && snapshot.term > earlier.term) {
       earlier.abort('superseded by a snapshot from a newer leader');
@@ -94,7 +95,7 @@ export class Installer {
         this.received = { ...received, meta: snapshot.meta, installed: resolve };
       });
       this.receiving = undefined;
-      if (offer()) return await installed;
+      if (offer(received.staged.era)) return await installed;
       this.received = undefined;
       await received.staged.abort();
       return false;

@@ -11,13 +11,15 @@ import type { SnapshotMeta } from '../../core/raft/types.js';
 import { Connections } from '../../net/connections/connections.js';
 import type { PeerTls } from '../../net/tls/member-tls.js';
 import { snapshotChannel } from './channel.js';
-import { type Handshake, handshakeMetadata } from './handshake.js';
+import { type Handshake, handshakeMetadata, type Refusal } from './handshake.js';
+import { type History, isCommitted, mayExchange } from './history.js';
 import { type LinkEvents, PeerLink } from './peer-link.js';
 import { PeerServer, type Self } from './peer-server.js';
 import { counted, PeerTraffic } from './peer-traffic.js';
 import { RestoreFence, type RestoreState } from './restore-fence.js';
 import { isOutdated, type Run } from './runs.js';
 import { SnapshotStreamError, streamSnapshot } from './snapshot-stream.js';
+import type { Summary } from './summary.js';
 import type { PeerAddress, PeerMessage, PeerStatus, Transport, TransportHandlers } from './transport.js';
 
 export interface GrpcTransportOptions {
@@ -41,11 +43,22 @@ export interface GrpcTransportOptions {
   readonly restore?: RestoreState;
   /** Called with all peers that reject this member because they were restored from a backup and it was not. */
   readonly onSuperseded?: (peers: ReadonlySet<MemberId>) => void;
+  /** Describes this member to the peers that it cannot connect to. */
+  readonly summary?: () => Summary;
+  /** Called on each attempt to connect, in either direction, with a member that has another cluster's data. */
+  readonly onOtherCluster?: (other: OtherMember) => void;
   readonly log: Log;
   /** The process-wide connection limit. Unlimited by default. */
   readonly connections?: Connections;
   /** If undefined, peer connections are neither encrypted nor authenticated. */
   readonly tls?: PeerTls | undefined;
+}
+
+export interface OtherMember {
+  readonly id: MemberId;
+  /** Both are undefined if it runs a version before 0.9.0. */
+  readonly history: History | undefined;
+  readonly summary: Summary | undefined;
 }
 
 export class GrpcTransport implements Transport {
@@ -84,7 +97,13 @@ export class GrpcTransport implements Transport {
     const onForward = (peer: MemberId) => this.links.get(peer)?.notices.onForward();
     const trafficOf = (peer: MemberId) => this.links.get(peer)?.traffic ?? new PeerTraffic();
     const options = { ...known, log, connections, tls, onCaller, onForward, onUnknown, isGuest, trafficOf };
-    this.server = new PeerServer(options, handlers);
+    const histories = {
+      summary: () => this.options.summary?.(),
+      historyAt: (peer: MemberId) => [this.statusOf(peer)?.history].find(isCommitted),
+      onOtherCluster: ({ from: id, history, summary }: Handshake) =>
+        this.options.onOtherCluster?.({ id, history, summary }),
+    };
+    this.server = new PeerServer({ ...options, ...histories }, handlers);
     if (this.links.size === 0) this.setPeers(peers, []);
     await this.server.start();
     if (this.stopping.signal.aborted) return;
@@ -134,8 +153,10 @@ export class GrpcTransport implements Transport {
     return {
       onConnected: (peer, peerStatus) => {
         this.supersededBy.delete(peer);
+        this.server?.dropOtherHistories();
         handlers.onConnected(peer, peerStatus);
       },
+      onRefused: (refusal) => this.onRefused(id, refusal, handlers),
       onSuperseded: () => onSuperseded?.(this.supersededBy.add(id)),
       onDisconnected: (peer, refused) => handlers.onDisconnected(peer, refused),
       onRemoved: () => handlers.onRemoved?.(),
@@ -152,6 +173,13 @@ export class GrpcTransport implements Transport {
         if (!this.wasAccepted) onDuplicate?.(message);
       },
     };
+  }
+
+  private onRefused(id: MemberId, { cause, status, summary }: Refusal, handlers: TransportHandlers): void {
+    const history = status?.history;
+    const own = this.options.peerStatus().history;
+    if (isCommitted(history) && !isCommitted(own) && !mayExchange(own, history)) handlers.onOtherHistory?.();
+    else if (cause === 'history' || cause === 'restore') this.options.onOtherCluster?.({ id, history, summary });
   }
 
   private forget(id: MemberId): void {
@@ -212,6 +240,23 @@ export class GrpcTransport implements Transport {
     for (const link of this.links.values()) link.dropOlder(level);
   }
 
+  onHistoryChanged(): void {
+    this.server?.dropOtherHistories();
+    for (const link of this.links.values()) link.tellHistory();
+  }
+
+  mayBootstrap(): boolean {
+    return [...this.links.values()].every(({ wasTried }) => wasTried) && this.objections().size === 0;
+  }
+
+  /** Returns the rejections which show that a cluster exists, or that the peer means to start one without this member. */
+  objections(): ReadonlyMap<MemberId, Refusal> {
+    const objections = new Map<MemberId, Refusal>();
+    for (const [id, { refusal }] of this.links)
+      if (refusal && (refusal.cause === 'sender' || refusal.status?.bootstrapped)) objections.set(id, refusal);
+    return objections;
+  }
+
   statusOf(peer: MemberId): PeerStatus | undefined {
     return this.links.get(peer)?.status;
   }
@@ -248,6 +293,7 @@ export class GrpcTransport implements Transport {
       ...peerStatus(),
       address,
       lastRun,
+      summary: this.options.summary?.(),
     };
   }
 }

@@ -1,8 +1,11 @@
 /** The peer handshake, which is sent as call metadata, and the receiver's decision whether to accept it. */
 import type { ClusterId, MemberId } from '../../base/ids.js';
 import { since } from '../../base/levels.js';
+import { twoClustersGuide } from '../../base/text/history-advice.js';
 import type { Metadata } from '../../net/grpc/call.js';
+import { areSeparate, type History, historyText, lineagesDiffer, mayExchange, parseHistory } from './history.js';
 import type { Run } from './runs.js';
+import { parseSummary, type Summary, summaryMetadata } from './summary.js';
 import type { PeerStatus } from './transport.js';
 
 export interface Handshake extends PeerStatus {
@@ -19,12 +22,16 @@ export interface Handshake extends PeerStatus {
   readonly address: string;
   /** The term and log index that the sender's previous process reached, according to its data directory. */
   readonly lastRun?: Run | undefined;
+  readonly summary?: Summary | undefined;
 }
 
 /** The receiver's state that decides whether a handshake is accepted. */
 export interface Receiver {
   readonly clusterId: ClusterId;
   readonly restoreId?: number | undefined;
+  readonly history?: History | undefined;
+  /** If the receiver has no history: the one that it has found at the caller's address. */
+  readonly expected?: History | undefined;
   readonly id: MemberId;
   /** The cluster's feature level as the receiver knows it, and the highest level that the receiver supports. */
   readonly level: number;
@@ -45,6 +52,9 @@ export interface Rejection {
     | 'own version'
     | 'cluster'
     | 'restore'
+    | 'history'
+    // One side has no data yet, and calls again once it has learned more.
+    | 'undecided'
     | 'addressee'
     | 'sender'
     | 'removed'
@@ -75,13 +85,19 @@ const LAST_RUN = 'quorate-last-run';
  */
 const RESTORED_CLUSTER = 'quorate-restored-cluster';
 const SUPERSEDED = 'quorate-superseded';
+const HISTORY = 'quorate-history';
+const CAUSE = 'quorate-rejection';
 
 /** Outgoing metadata, by key. */
 export type SentMetadata = Readonly<Record<string, string>>;
 
 export function handshakeMetadata(handshake: Handshake): SentMetadata {
   const named = entriesOf(names).map(([field, name]) => [name, String(handshake[field])]);
-  const optional = { [ADDRESS]: handshake.address, ...lastRunMetadata(handshake.lastRun) };
+  const optional = {
+    [ADDRESS]: handshake.address,
+    ...lastRunMetadata(handshake.lastRun),
+    ...summaryMetadata(handshake.summary),
+  };
   const { clusterId, restoreId } = handshake;
   const restored = restoreId && { [names.clusterId]: String(restoreId), [RESTORED_CLUSTER]: String(clusterId) };
   return { ...statusMetadata(handshake), ...Object.fromEntries(named), ...optional, ...(restored || {}) };
@@ -105,6 +121,7 @@ export function parseHandshake(metadata: Metadata): Handshake | undefined {
     ...parsePeerStatus(metadata),
     address: String(metadata.get(ADDRESS)[0] ?? ''),
     lastRun: parseLastRun(metadata),
+    summary: parseSummary(metadata),
   };
 }
 
@@ -115,10 +132,15 @@ function integerIn(metadata: Metadata, name: string): number | undefined {
 }
 
 /** The metadata that the receiver responds with when it accepts a stream. */
-export function statusMetadata({ bootstrapped, recovering, knows, format, quota }: PeerStatus): SentMetadata {
+export function statusMetadata(status: PeerStatus): SentMetadata {
+  const { bootstrapped, recovering, history, knows, format, quota } = status;
   const flags = { [FOUNDED]: bootstrapped ? '1' : '0', [RECOVERING]: recovering ? '1' : '0' };
   const versions = { [KNOWS]: String(knows), [FORMAT]: String(format) };
-  return quota === undefined ? { ...flags, ...versions } : { ...flags, ...versions, [QUOTA]: String(quota) };
+  const optional = {
+    ...(quota !== undefined && { [QUOTA]: String(quota) }),
+    ...(history && { [HISTORY]: historyText(history) }),
+  };
+  return { ...flags, ...versions, ...optional };
 }
 
 /** Version 0.1.0 sends only the `quorate-founded` flag. */
@@ -128,13 +150,42 @@ export function parsePeerStatus(metadata: Metadata): PeerStatus {
     return typeof text === 'string' && /^\d{1,9}$/.test(text) ? Number(text) : since.first;
   };
   const [quota] = metadata.get(QUOTA);
+  const history = parseHistory(metadata.get(HISTORY)[0]);
   return {
     bootstrapped: metadata.get(FOUNDED)[0] === '1',
     recovering: metadata.get(RECOVERING)[0] === '1',
+    ...(history && { history }),
     knows: levelIn(KNOWS),
     format: levelIn(FORMAT),
     ...(typeof quota === 'string' && /^\d{1,15}$/.test(quota) && { quota: Number(quota) }),
   };
+}
+
+/** The receiver's own state, which it sends when it rejects a member of a cluster with the same name. */
+export interface Refusal {
+  readonly cause: string;
+  /** Undefined from versions before 0.9.0. */
+  readonly status?: PeerStatus | undefined;
+  readonly summary?: Summary | undefined;
+}
+
+export function refusalMetadata({ cause, status, summary }: Refusal): Record<string, Buffer> {
+  const texts = { [CAUSE]: cause, ...(status && statusMetadata(status)), ...summaryMetadata(summary) };
+  return Object.fromEntries(Object.entries(texts).map(([name, text]) => [name, Buffer.from(text)]));
+}
+
+/** Versions before 0.9.0 send only a message. */
+const releasedCauses = [
+  ['sender', 'is not in the cluster as member'],
+  ['sender', 'is not in the membership known to member'],
+  ['restore', 'only one of these two members has data from that restore'],
+] as const;
+
+export function parseRefusal(metadata: Metadata, message: string): Refusal | undefined {
+  const [cause] = metadata.get(CAUSE);
+  if (typeof cause === 'string') return { cause, status: parsePeerStatus(metadata), summary: parseSummary(metadata) };
+  const released = releasedCauses.find(([, wording]) => message.includes(wording));
+  return released && { cause: released[0] };
 }
 
 /** Sent when rejecting a removed member, to tell it to stop. */
@@ -181,27 +232,45 @@ export function rejectionOf(offered: Handshake | undefined, own: Receiver): Reje
     const message = `this member belongs to cluster ${hex(own.clusterId)}, but the caller belongs to cluster ${hex(clusterId)}: if one was restored from the other, stop the members of the old cluster; otherwise compare "cluster" and the peer addresses in their settings`;
     return { cause: 'cluster', message };
   }
-  if (offered.restoreId !== own.restoreId) {
-    const message =
-      'the cluster was restored from a backup, and only one of these two members has data from that restore: stop the other one, move its data directory away, and start it again, with a join token if it joined the cluster';
-    return { cause: 'restore', message };
-  }
-  if (to !== own.id) {
-    const message = `this is member ${hex(own.id)}, but the caller expects member ${hex(to)}: the peer addresses in the settings disagree`;
-    return { cause: 'addressee', message };
-  }
   if (!own.isCertified(from)) {
     const message = `the caller claims to be ${own.nameOf(from)}, but its certificate is for another member`;
     return { cause: 'certificate', message };
+  }
+  // The remaining checks stop members, and what they rely on holds only within one history.
+  const mismatch = mismatchOf(offered, own);
+  if (mismatch) return mismatch;
+  if (to !== own.id) {
+    const message = `this is member ${hex(own.id)}, but the caller expects member ${hex(to)}: the peer addresses in the settings disagree`;
+    return { cause: 'addressee', message };
   }
   if (own.isRemoved(from)) return { cause: 'removed', message: `member ${hex(from)} was removed from the cluster` };
   if (level > own.knows) return { cause: 'own version', message: tooOldMessage(own.nameOf(own.id), own.knows, level) };
   if (knows < own.level) return { cause: 'version', message: tooOldMessage(own.nameOf(from), knows, own.level) };
   if (!own.isPeer(from)) {
-    const message = `member ${hex(from)} is not in the membership known to member ${hex(own.id)}`;
+    const message = `member ${hex(from)} is not in the membership known to member ${hex(own.id)}: a new member must join with "quorate member --join"`;
     return { cause: 'sender', message };
   }
   return undefined;
+}
+
+function mismatchOf(offered: Handshake, own: Receiver): Rejection | undefined {
+  const { from, history, restoreId, bootstrapped, summary } = offered;
+  const [caller, receiver] = [summary?.name ?? own.nameOf(from), own.nameOf(own.id)];
+  const separate = (cause: 'history' | 'restore', why: string): Rejection => ({
+    cause,
+    message: `${caller} and ${receiver} have the data of different clusters with the same name${why}. Keep all data directories until you have chosen a side: see ${twoClustersGuide}`,
+  });
+  if (restoreId === own.restoreId) {
+    if (areSeparate(history, own.history)) return separate('history', '');
+    if (mayExchange(history, own.history ?? own.expected)) return undefined;
+    return { cause: 'undecided', message: 'the cluster is being bootstrapped' };
+  }
+  // An empty peer learns the restore ID when this member connects to it.
+  if (!bootstrapped)
+    return own.isPeer(from) ? { cause: 'undecided', message: 'the cluster was restored from a backup' } : undefined;
+  if (lineagesDiffer(history, own.history)) return separate('history', '');
+  if (restoreId && own.restoreId) return separate('restore', ', from two restores of a backup');
+  return separate('restore', `, because only ${restoreId ? caller : receiver} was restored from a backup`);
 }
 
 /** The message for a member whose version does not support the cluster's feature level. */

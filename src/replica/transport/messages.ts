@@ -36,6 +36,7 @@ const Kind = {
   inquiry: 18,
   disk: 19,
   overload: 20,
+  history: 21,
 } as const satisfies Record<PeerMessage['kind'], number>;
 
 /** The request/response kinds, which share one shape: a token, a response flag and a payload. */
@@ -47,6 +48,7 @@ const queryKinds: Readonly<Record<number, QueryMessage['kind']>> = {
   [Kind.inquiry]: 'inquiry',
   [Kind.disk]: 'disk',
   [Kind.overload]: 'overload',
+  [Kind.history]: 'history',
 };
 const newestKind = Math.max(...Object.values(Kind));
 
@@ -221,6 +223,7 @@ function numbersOf(m: PeerMessage): Numbers {
     case 'inquiry':
     case 'disk':
     case 'overload':
+    case 'history':
       return numbers.set(m.token, Number(m.isResponse), 0, 0, 0);
     default:
       return unreachable(m);

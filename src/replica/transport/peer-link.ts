@@ -2,6 +2,7 @@ import type { Socket } from 'node:net';
 import { present } from '../../base/assert.js';
 import { ExponentialDelay } from '../../base/async/backoff.js';
 import type { MemberId } from '../../base/ids.js';
+import { since } from '../../base/levels.js';
 import type { Log } from '../../base/log.js';
 import type { Random } from '../../base/random.js';
 import { type Address, parseAddress } from '../../base/settings/address.js';
@@ -22,8 +23,11 @@ import {
   hasSupersededFlag,
   parseLastRun,
   parsePeerStatus,
+  parseRefusal,
+  type Refusal,
   tooOldMessage,
 } from './handshake.js';
+import { historyText } from './history.js';
 import { Outbox } from './outbox.js';
 import { encrypt } from './peer-tls.js';
 import { PeerTraffic } from './peer-traffic.js';
@@ -47,6 +51,8 @@ export interface LinkEvents {
   /** Called once when the stream breaks, and again with `refused` if the peer's process is later found to be gone. */
   onDisconnected(peer: MemberId, refused: boolean): void;
   onRemoved?(): void;
+  /** Called each time a member of a cluster with the same name rejects the handshake. */
+  onRefused(refusal: Refusal): void;
   /** Called if the peer was restored from a backup, and this member has the data of another era. */
   onSuperseded?(): void;
   /**
@@ -84,6 +90,15 @@ export class PeerLink {
   private loss: 'none' | 'untold' | 'told' | 'gone' = 'none';
   /** True if the last attempt to connect found nothing listening. */
   isRefused = false;
+  /** True once the first attempt to connect has ended, in any way. */
+  wasTried = false;
+  /**
+   * Why the peer rejected the last handshake. If the peer had data, this stays while it is unreachable, because its
+   * cluster still exists.
+   */
+  refusal: Refusal | undefined;
+  /** This member's history, as the peer knows it from the current stream. */
+  private toldHistory = '';
   private readonly throttledLog: ThrottledLog;
   /** The address of the open stream, or of the next attempt. */
   private currentAddress: string;
@@ -136,6 +151,16 @@ export class PeerLink {
     this.outbox?.flush();
   }
 
+  /** Sends this member's history if it has changed, ahead of any message that depends on it. */
+  tellHistory(): void {
+    if (!this.status || this.status.knows < since.oneHistory) return;
+    const { from, to, history } = this.handshake();
+    const text = historyText(history);
+    if (text === this.toldHistory) return;
+    this.toldHistory = text;
+    this.send({ kind: 'history', from, to, token: 0, isResponse: false, data: Buffer.from(text) });
+  }
+
   /** Disconnects if the peer does not support the cluster's new feature level. */
   dropOlder(level: number): void {
     const { status } = this;
@@ -182,6 +207,7 @@ export class PeerLink {
       this.isRefused = result === 'refused';
       this.reportDisconnect(this.isRefused);
       if (result === 'unresolved') this.warnUnreachable('dns', 'its host name does not resolve');
+      if (typeof result === 'string' && this.refusal?.status?.bootstrapped === false) this.refusal = undefined;
       if (typeof result === 'string') this.retryLater();
       else if (this.tls) this.encrypt(result, this.tls);
       else this.open(result);
@@ -216,7 +242,9 @@ export class PeerLink {
 
   private open(socket: Socket): void {
     const { path } = service.exchange;
-    const metadata = handshakeMetadata(this.handshake());
+    const handshake = this.handshake();
+    const metadata = handshakeMetadata(handshake);
+    this.toldHistory = historyText(handshake.history);
     const call = new ClientStream(
       socket,
       { ...sessionOptions(this.log), path, authority: this.currentAddress, metadata },
@@ -240,11 +268,14 @@ export class PeerLink {
       return;
     }
     this.peerStatus = status;
+    this.wasTried = true;
+    this.refusal = undefined;
     this.loss = 'none';
     this.throttledLog.reset('refused');
     this.throttledLog.reset('older');
     this.outbox = new Outbox(call, (message, reason) => this.onDropped(message, reason), this.traffic);
     this.log.debug({ peer: this.peer.name, address: this.currentAddress }, `connected to ${this.peer.name}`);
+    this.tellHistory();
     this.events.onConnected(this.peer.id, status);
   }
 
@@ -263,6 +294,11 @@ export class PeerLink {
       this.log.debug(fields, `lost the stream to ${this.peer.name}`);
       this.loss = 'untold';
       this.delay.reset(FIRST_DELAY_AFTER_LOSS_MS);
+    }
+    const refusal = end && parseRefusal(end.metadata, end.details);
+    if (refusal) {
+      this.refusal = refusal;
+      this.events.onRefused(refusal);
     }
     if (end && hasRemovedFlag(end.metadata)) this.events.onRemoved?.();
     if (end && hasSupersededFlag(end.metadata)) this.events.onSuperseded?.();
@@ -314,6 +350,7 @@ export class PeerLink {
 
   /** Exponential backoff up to one second, with jitter so that members do not retry in lockstep. */
   private retryLater(): void {
+    this.wasTried = true;
     if (this.stopped) return;
     this.currentAddress =
       this.currentAddress === this.peer.address ? (this.announcedAddress ?? this.currentAddress) : this.peer.address;

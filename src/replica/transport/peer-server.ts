@@ -2,7 +2,9 @@
 
 import { TLSSocket } from 'node:tls';
 import { present } from '../../base/assert.js';
+import { asBuffer } from '../../base/bytes.js';
 import type { ClusterId, MemberId } from '../../base/ids.js';
+import { since } from '../../base/levels.js';
 import { limits } from '../../base/limits.js';
 import type { Log } from '../../base/log.js';
 import { parseAddress } from '../../base/settings/address.js';
@@ -23,12 +25,15 @@ import {
   lastRunMetadata,
   parseHandshake,
   peerPortMessage,
+  type Rejection,
+  refusalMetadata,
   rejectionOf,
   removedMetadata,
   statusMetadata,
   supersededMetadata,
   tooOldMessage,
 } from './handshake.js';
+import { type History, isCommitted, mayExchange, parseHistory } from './history.js';
 import { IncomingRecords } from './incoming-records.js';
 import { decodeEnvelope } from './messages.js';
 import { PeerPort } from './peer-port.js';
@@ -37,6 +42,7 @@ import { counted, type PeerTraffic } from './peer-traffic.js';
 import type { RestoreFence } from './restore-fence.js';
 import { PeerRuns } from './runs.js';
 import { incomingSnapshot } from './snapshot-stream.js';
+import type { Summary } from './summary.js';
 import type { PeerMessage, PeerStatus, TransportHandlers } from './transport.js';
 
 /** This member. */
@@ -58,6 +64,11 @@ export interface PeerServerOptions {
   readonly peerNames: ReadonlyMap<MemberId, string>;
   readonly removed: ReadonlySet<MemberId>;
   readonly peerStatus: () => PeerStatus;
+  readonly summary: () => Summary | undefined;
+  /** Returns the committed history that this member's own connection to the peer has found, if any. */
+  readonly historyAt: (peer: MemberId) => History | undefined;
+  /** Called when a caller is rejected for having another cluster's data. */
+  readonly onOtherCluster: (caller: Handshake) => void;
   /** Returns the cluster's current feature level. */
   readonly level: () => number;
   readonly log: Log;
@@ -78,8 +89,11 @@ export interface PeerServerOptions {
 }
 
 interface Incoming extends Handshake {
+  /** The sender updates it on the stream. */
+  history?: History | undefined;
   readonly traffic: PeerTraffic;
-  close(reason: string): void;
+  /** @param code with UNAVAILABLE, the peer calls again at once */
+  close(reason: string, code?: number): void;
 }
 
 const noReply = Buffer.alloc(0);
@@ -158,6 +172,16 @@ export class PeerServer {
       if (knows < level) close(tooOldMessage(this.nameOf(from), knows, level));
   }
 
+  /** Closes the streams from peers of another history. The handshake rejects them when they call again. */
+  dropOtherHistories(): void {
+    const own = this.options.peerStatus().history;
+    for (const [from, stream] of this.incoming) {
+      if (mayExchange(stream.history, own ?? this.options.historyAt(from))) continue;
+      this.incoming.delete(from);
+      stream.close('the members have different histories', UNAVAILABLE);
+    }
+  }
+
   /** Handles a client that connected to the peer port by mistake. */
   private onClientCall(call: StreamCall): RequestStreamHandler {
     const { clientAddress } = this.options.self;
@@ -171,7 +195,15 @@ export class PeerServer {
     if (!handshake) return ignoreRequests;
     const { from, incarnation, address } = handshake;
     const older = this.incoming.get(from);
-    if (older && older.incarnation !== incarnation && older.address !== address) {
+    const isSecond = older && older.incarnation !== incarnation && older.address !== address;
+    // A member with data stops only for a duplicate that is known to share its history.
+    const isUnproven =
+      isSecond && isCommitted(handshake.history) && older.knows >= since.oneHistory && !isCommitted(older.history);
+    if (older && (isUnproven || !mayExchange(older.history, handshake.history))) {
+      call.end({ code: UNAVAILABLE, details: 'another member is connected under the same name' });
+      return ignoreRequests;
+    }
+    if (isSecond) {
       const peer = this.nameOf(from);
       const message = `${peer} is already running at ${older.address}, and a second ${peer} was started at ${address}: give the second one its own name and an empty data directory, and let it join. To move ${peer}, stop it first`;
       this.reject(call, 'duplicate', { peer }, message, duplicateMetadata);
@@ -183,7 +215,7 @@ export class PeerServer {
       return ignoreRequests;
     }
     older?.close('replaced by a newer stream from the same member');
-    const close = (reason: string) => call.end({ code: ABORTED, details: reason });
+    const close = (details: string, code: number = ABORTED) => call.end({ code, details });
     const stream: Incoming = { ...handshake, traffic: this.options.trafficOf(from), close };
     this.incoming.set(from, stream);
     const onClose = (): void => {
@@ -205,6 +237,12 @@ export class PeerServer {
     if (this.stopped) return;
     stream.traffic.receivedBytes += bytes.length;
     for (const message of this.decode(retainable(bytes), from, stream)) {
+      if (this.incoming.get(from) !== stream) return;
+      if (message.kind === 'history') {
+        stream.history = parseHistory(asBuffer(message.data).toString('latin1'));
+        this.dropOtherHistories();
+        continue;
+      }
       this.runs.onMessage(message, stream);
       if (message.kind === 'forward') this.options.onForward(from);
       // Ignore forwarded writes and membership changes from a peer that is not in this member's membership. They are
@@ -260,13 +298,16 @@ export class PeerServer {
     const { self, clusterId, restore, peerNames, removed, onUnknown, level, peerStatus } = this.options;
     const handshake = parseHandshake(call.metadata);
     const certified = this.certified.get(call.socket);
+    const status = peerStatus();
     const rejection = rejectionOf(handshake, {
       clusterId,
       restoreId: handshake && restore.idFor(handshake),
+      history: status.history,
+      expected: handshake && this.options.historyAt(handshake.from),
       id: self.id,
       isCertified: (id) => certified === undefined || certified.includes(peerNames.get(id) ?? certified[0] ?? ''),
       level: level(),
-      knows: peerStatus().knows,
+      knows: status.knows,
       isPeer: (id) => peerNames.has(id) || (handshake !== undefined && onUnknown(handshake, certified?.[0])),
       isRemoved: (id) => removed.has(id),
       nameOf: (id) => this.nameOf(id),
@@ -275,20 +316,26 @@ export class PeerServer {
       restore.onAccepted(handshake);
       return handshake;
     }
-    if (handshake && rejection?.cause === 'restore') this.rejectOtherEra(call, handshake, rejection.message);
-    else if (handshake && rejection?.cause === 'removed') {
-      call.end({ code: FAILED_PRECONDITION, details: rejection.message, metadata: removedMetadata });
-      this.handlers.onDisconnected(handshake.from, true);
-    } else if (rejection) this.reject(call, rejection.cause, { caller: call.caller }, rejection.message);
-    else call.end({ code: UNAVAILABLE, details: 'stopping' });
+    if (!rejection) call.end({ code: UNAVAILABLE, details: 'stopping' });
+    else if (handshake && rejection.cause !== 'cluster' && rejection.cause !== 'certificate')
+      this.refuse(call, handshake, rejection);
+    else this.reject(call, rejection.cause, { caller: call.caller }, rejection.message);
     return undefined;
   }
 
-  private rejectOtherEra(call: StreamCall, { bootstrapped }: Handshake, message: string): void {
-    const flag = this.options.restore.id === undefined ? {} : supersededMetadata;
-    if (bootstrapped) this.reject(call, 'restore', { caller: call.caller }, message, flag);
-    // An empty member learns the restore ID when this member connects to it, and then calls again.
-    else call.end({ code: UNAVAILABLE, details: 'the cluster was restored from a backup' });
+  /** Rejects a member of a cluster with the same name, and tells it this member's state. */
+  private refuse(call: StreamCall, caller: Handshake, { cause, message }: Rejection): void {
+    const { peerStatus, summary, restore, onOtherCluster } = this.options;
+    const metadata = refusalMetadata({ cause, status: peerStatus(), summary: summary() });
+    if (cause === 'undecided') call.end({ code: UNAVAILABLE, details: message, metadata });
+    else if (cause === 'removed') {
+      call.end({ code: FAILED_PRECONDITION, details: message, metadata: { ...metadata, ...removedMetadata } });
+      this.handlers.onDisconnected(caller.from, true);
+    } else {
+      const flag = cause === 'restore' && restore.id !== undefined ? supersededMetadata : {};
+      this.reject(call, cause, { caller: call.caller }, message, { ...metadata, ...flag });
+      if (cause === 'restore' || cause === 'history') onOtherCluster(caller);
+    }
   }
 
   private reject(

@@ -4,6 +4,7 @@
  * help elect a leader that is missing committed entries.
  */
 import type { MemberId } from '../../base/ids.js';
+import { areSeparate, type History } from './history.js';
 import type { PeerMessage, PeerStatus } from './transport.js';
 
 /** One run of a member's process, and a lower bound for the term and index that it had persisted when it ended. */
@@ -21,7 +22,7 @@ export function isOutdated(stored: Run, seen: Run): boolean {
   return (stored.incarnation - seen.incarnation || stored.term - seen.term || stored.index - seen.index) < 0;
 }
 
-interface Caller extends Pick<PeerStatus, 'bootstrapped' | 'recovering'> {
+interface Caller extends Pick<PeerStatus, 'bootstrapped' | 'recovering' | 'history'> {
   readonly incarnation: number;
   /** The term and log index that the sender's previous process reached, according to its data directory. */
   readonly lastRun?: Run | undefined;
@@ -29,6 +30,7 @@ interface Caller extends Pick<PeerStatus, 'bootstrapped' | 'recovering'> {
 
 interface RunRecord {
   readonly incarnation: number;
+  readonly history: History | undefined;
   /**
    * The minimum progress that the peer's data directory must show. An older directory has lost data that this process
    * of the peer wrote.
@@ -43,10 +45,12 @@ export class PeerRuns {
   /**
    * Forgets a peer's earlier processes if it connects with a new data directory and a lower incarnation. A new
    * directory derives its incarnation from the clock, so after the clock was set back it would look outdated forever.
+   * The same goes for a peer of another history, which a member without data accepts too.
    */
-  onCall(peer: MemberId, { bootstrapped, recovering, incarnation }: Caller): void {
-    const isEarlier = incarnation < (this.latest.get(peer)?.incarnation ?? 0);
-    if (!isEarlier || (bootstrapped && !recovering)) return;
+  onCall(peer: MemberId, { bootstrapped, recovering, incarnation, history }: Caller): void {
+    const latest = this.latest.get(peer);
+    const isNewDirectory = incarnation < (latest?.incarnation ?? 0) && (!bootstrapped || recovering);
+    if (!isNewDirectory && !areSeparate(history, latest?.history)) return;
     this.latest.delete(peer);
     this.earlier.delete(peer);
   }
@@ -79,12 +83,12 @@ export class PeerRuns {
    * Only the state it started from is marked outdated, because the process may itself be running on an old copy, and
    * another peer may be about to stop it.
    */
-  private note(peer: MemberId, { incarnation, lastRun }: Caller): RunRecord {
+  private note(peer: MemberId, { incarnation, lastRun, history }: Caller): RunRecord {
     const latest = this.latest.get(peer);
     if (latest?.incarnation === incarnation) return latest;
     if (latest) this.earlier.set(peer, latest);
     const minimum = lastRun ? { ...lastRun, index: lastRun.index + 1 } : { incarnation, term: 0, index: 0 };
-    const record = { incarnation, least: minimum };
+    const record = { incarnation, history, least: minimum };
     this.latest.set(peer, record);
     return record;
   }

@@ -4,6 +4,7 @@
  */
 import type { MemberId, Term } from '../../base/ids.js';
 import type { RaftMessage, SnapshotMeta } from '../../core/raft/types.js';
+import type { History } from './history.js';
 
 /** Encoded commands that a member forwards to the leader. */
 export interface ForwardMessage {
@@ -50,6 +51,10 @@ export interface DiskMessage extends Omit<ChangeMessage, 'kind'> {
 export interface OverloadMessage extends Omit<ChangeMessage, 'kind'> {
   readonly kind: 'overload';
 }
+/** The sender's history, if it has changed since the handshake. It has no response, and its token is unused. */
+export interface HistoryMessage extends Omit<ChangeMessage, 'kind'> {
+  readonly kind: 'history';
+}
 /** The leader's query for a member's data hashes, or its response. */
 export interface ContentsMessage {
   readonly kind: 'contents';
@@ -71,6 +76,7 @@ export type QueryMessage =
   | ClockMessage
   | DiskMessage
   | OverloadMessage
+  | HistoryMessage
   | SubscribersMessage
   | ContentsMessage
   | PeerQueryMessage;
@@ -82,6 +88,8 @@ export interface PeerStatus {
   readonly bootstrapped: boolean;
   /** True if the member has lost data and not recovered yet. It does not vote or count toward a quorum. */
   readonly recovering: boolean;
+  /** Undefined if the member has no log and no leader, or runs a version before 0.9.0. */
+  readonly history?: History | undefined;
   /** The highest feature level that the member's version supports (base/levels.ts). */
   readonly knows: number;
   /** The feature level required to open the member's data directory. */
@@ -124,6 +132,8 @@ export interface TransportHandlers {
   onDisconnected(peer: MemberId, refused: boolean): void;
   /** Called when a peer reports that this member was removed from the cluster. */
   onRemoved?(): void;
+  /** Called when a peer has committed a history other than the one that this member's uncommitted log began. */
+  onOtherHistory?(): void;
   /** Resolves to true once the Raft snapshot is installed, or to false if it is rejected. */
   onSnapshot(snapshot: IncomingSnapshot): Promise<boolean>;
 }
@@ -170,6 +180,10 @@ export interface Transport {
    * level decreases only if the entry that raised it is lost in a leader change.
    */
   setLevel(level: number): void;
+  /** Tells the connected peers this member's new history, and closes the streams from those that have another. */
+  onHistoryChanged?(): void;
+  /** Returns false until each peer has been tried, and while one reports a cluster that this member must not duplicate. */
+  mayBootstrap?(): boolean;
   /** Returns the peer's status from the handshake, or undefined if it is not connected. */
   statusOf(peer: MemberId): PeerStatus | undefined;
   /** Returns true if the peer refuses connections. Unlike onDisconnected, this covers one that was never connected. */

@@ -78,6 +78,11 @@ export function hasStalledDisk(name: string, views: readonly MemberView[]): bool
   return views.some(({ status }) => status?.alarms.some(({ kind, member }) => kind === 'diskstall' && member === name));
 }
 
+/** True if the member meets another cluster with the same name, or stays out of one. */
+export function hasHistoryAlarm({ alarms }: MemberStatus): boolean {
+  return alarms.some(({ kind }) => kind === 'history');
+}
+
 /** Queries each of the given endpoints, without discovering other members. */
 export async function queryMembers(servers: Servers, timeoutMs: number, hash: boolean): Promise<MemberView[]> {
   const { endpoints: addresses } = servers;

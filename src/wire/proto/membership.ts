@@ -1,4 +1,5 @@
 /** Converts memberships to and from protobuf records, which are used on disk, in Raft snapshots and in the log. */
+import { isHistoryId } from '../../base/history-id.js';
 import type { MemberId } from '../../base/ids.js';
 import { Membership, type MembershipIn } from './gen/internal.js';
 
@@ -19,18 +20,28 @@ interface Members {
   readonly learners: readonly MemberId[];
   readonly records?: readonly MemberRecord[];
   readonly removed?: readonly MemberId[];
+  readonly historyId?: number;
 }
 
 /** The empty membership before the bootstrap. */
 export const noMembers: Members = { voters: [], outgoing: [], learners: [] };
 
-export function membershipRecord({ voters, outgoing, learners, records, removed }: Members): MembershipIn {
+/**
+ * Returns the stored list of removed members, which begins with the history ID. Versions before 0.9.0 take that for a
+ * member's ID, so they keep it in their state and their snapshots, where they would drop a new field.
+ */
+export function storedRemoved({ removed = [], historyId }: Members): readonly number[] {
+  return historyId === undefined ? removed : [historyId, ...removed];
+}
+
+export function membershipRecord(members: Members): MembershipIn {
+  const { voters, outgoing, learners, records } = members;
   return {
     voters: [...voters],
     outgoing: [...outgoing],
     learners: [...learners],
     records: records?.map(({ replaces, ...record }) => ({ ...record, replaces: replaces ?? 0 })) ?? [],
-    removed: [...(removed ?? [])],
+    removed: [...storedRemoved(members)],
   };
 }
 
@@ -50,6 +61,8 @@ export function membershipOf(record: Membership): Members {
     replaces: replaces === 0 ? undefined : (replaces as MemberId),
     ...(readReplica && { readReplica }),
   }));
+  const [first = 0, ...rest] = record.removed as MemberId[];
+  if (isHistoryId(first)) return { ...members, records, removed: rest, historyId: first };
   return { ...members, records, removed: record.removed as MemberId[] };
 }
 

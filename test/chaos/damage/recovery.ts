@@ -29,14 +29,14 @@ const recoveries: readonly Recovery[] = [
   },
   { says: /"quorate data rescue (\S+) FILE"/, follow: rescue },
   {
-    says: /remove (\S+) and restart this member/,
+    says: /remove (\S+) and restart n\d/,
     async follow(_cluster, _victim, directory) {
       await rm(directory, { recursive: true });
       return 'none';
     },
   },
   {
-    says: /data directory (\S+?):? .*move (?:it|its data directory) aside and restart (?:it|this member)/,
+    says: /data directory (\S+?):? .*move (?:it|its data directory) aside and restart (?:it|n\d)/,
     async follow(_cluster, _victim, directory) {
       await rename(directory, `${directory}.away-${Date.now()}`);
       return 'none';

@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest';
 import { term } from '../../../src/base/ids.js';
 import { silentLog } from '../../../src/base/log.js';
+import { noEra } from '../../../src/core/model/era.js';
 import { replicaBounds } from '../../../src/replica/bounds.js';
 import { Installer } from '../../../src/replica/snapshots/installer.js';
 import { member, start } from '../../storage/samples.js';
@@ -12,7 +13,12 @@ const MiB = 2 ** 20;
 it('does not keep the chunks of a Raft snapshot in memory while it waits for more', async () => {
   const store = new MemoryStore(new MemoryDisk(), { onFatal: (error) => expect.fail(String(error)) });
   // The in-memory disk would keep the staged records.
-  store.stageSnapshot = async () => ({ write: async () => {}, commit: () => expect.fail(), abort: async () => {} });
+  store.stageSnapshot = async () => ({
+    era: noEra,
+    write: async () => {},
+    commit: () => expect.fail(),
+    abort: async () => {},
+  });
   const before = await liveBytes();
   let held = Number.NaN;
   async function* chunks(): AsyncGenerator<Uint8Array> {

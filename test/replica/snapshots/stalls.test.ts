@@ -85,6 +85,9 @@ async function heldTransfer(held: 'sender' | 'receiver', snapshotLogBytes = boun
     const staged = await stageSnapshot();
     seen.staged++;
     return {
+      get era() {
+        return staged.era;
+      },
       write: (chunk) => staged.write(chunk).then(() => (held === 'receiver' ? gate.pass() : undefined)),
       commit: (...given) => staged.commit(...given),
       abort: () => staged.abort().then(() => void seen.discarded++),

@@ -1,0 +1,19 @@
+/** Advice for members whose data or settings belong to different clusters. Only a person knows which one matters. */
+import { shellWord } from './shell-word.js';
+
+export const twoClustersGuide = 'docs/operations/backup-and-repair.md#two-clusters-have-met';
+
+interface Addresses {
+  readonly name: string;
+  readonly clientAddress: string;
+  readonly peerAddress: string;
+}
+
+/** Returns the command with which a member of a settings file joins the cluster at `endpoint`. */
+export function joinCommand({ name, clientAddress, peerAddress }: Addresses, file: string, endpoint: string): string {
+  const options = ['--settings', file, '--join', endpoint, '--client', clientAddress, '--peer', peerAddress];
+  return ['quorate member --name', ...[name, ...options].map(shellWord)].join(' ');
+}
+
+/** Returns the steps that turn a backup into the only cluster. */
+export const restoreSteps = 'move all data directories aside, run "quorate backup restore FILE", and start the members';

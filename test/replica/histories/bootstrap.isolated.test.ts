@@ -1,0 +1,135 @@
+/** The first moments of a history, with the real handshake. */
+import { beforeEach, expect, it, onTestFinished } from 'vitest';
+import { seededRandom } from '../../../src/base/random.js';
+import type { PeerMessage } from '../../../src/replica/transport/transport.js';
+import { freezeTime } from '../../support/virtual-time.js';
+import { Directory, electionTicks, type Host, World } from './world.js';
+
+let world: World;
+beforeEach(() => {
+  freezeTime();
+  world = new World(seededRandom(1));
+  onTestFinished(() => world.stop());
+});
+
+const three = async (label: string, listed = 3) => (await world.site(label, 3, listed)) as [Host, Host, Host];
+const historyOf = (host: Host) => host.replica?.peerStatus.history;
+
+async function start(...hosts: Host[]): Promise<void> {
+  for (const host of hosts) await host.start();
+}
+
+function drop(senders: readonly Host[], isLost: (message: PeerMessage) => boolean): void {
+  for (const { process } of senders) {
+    const send = process?.transport.send.bind(process.transport);
+    if (process) process.transport.send = (message) => isLost(message) || send?.(message);
+  }
+}
+
+/** Returns a host whose member was elected, and failed with the first entries in only its own log. */
+async function firstLeaderFails(hosts: readonly Host[]): Promise<Host> {
+  await start(...hosts);
+  drop(hosts, ({ kind }) => kind === 'appendRequest');
+  const isLeader = (host: Host) => host.replica?.status().role === 'leader';
+  await world.until('there is a leader', () => hosts.some(isLeader));
+  const leader = hosts.find(isLeader) as Host;
+  leader.write();
+  await world.tick(2);
+  expect(historyOf(leader)?.pendingTerm).toBe(1);
+  for (const host of hosts) await host.stop();
+  return leader;
+}
+
+it('two of three bootstrap with an ID that survives a power failure right after the first write', async () => {
+  const [n1, n2] = await three('a');
+  await start(n1, n2);
+  await world.written(n1);
+  const history = historyOf(n1);
+  expect([n1.replica?.machine.level, history?.lineage, history?.pendingTerm]).toEqual([1, 0, 0]);
+  for (const host of [n1, n2]) await host.stop('by a power failure');
+  for (const host of [n1, n2]) {
+    await host.start();
+    expect(historyOf(host)).toEqual(history);
+    await host.stop();
+  }
+});
+
+it.each(['before', 'after'])(
+  'a first leader that fails before its commit returns %s the next one commits',
+  async (when) => {
+    const hosts = await three('a');
+    const first = await firstLeaderFails(hosts);
+    const [second, third] = hosts.filter((host) => host !== first) as [Host, Host];
+    await start(second, ...(when === 'before' ? [first] : [third]));
+    await world.written(second);
+    await start(first, third);
+    await world.written(first);
+    await world.until('all vote', () => hosts.every(({ replica }) => replica?.isBehind === false));
+    expect(new Set(hosts.map((host) => historyOf(host)?.id)).size).toBe(1);
+    expect([world.crashes, hosts.map(({ alarm, exit }) => alarm ?? exit)]).toEqual([
+      [],
+      [undefined, undefined, undefined],
+    ]);
+  },
+);
+
+it("another cluster's uncommitted entries are dropped, although their terms and indexes match", async () => {
+  const stray = await firstLeaderFails(await three('a'));
+  const hosts = await three('b');
+  const host = hosts.find(({ info }) => info.name === stray.info.name) as Host;
+  const others = hosts.filter((each) => each !== host) as [Host, Host];
+  await start(...others);
+  await world.written(others[0]);
+  host.directory = stray.directory;
+  await host.start();
+  await world.written(host);
+  expect(historyOf(host)?.id).toBe(historyOf(others[0])?.id);
+});
+
+it('a connection from before the bootstrap is closed once its two ends have different histories', async () => {
+  const [[a1, a2], [, b2, b3]] = [await three('a'), await three('b')];
+  // a1 has the wrong address for n3, and both are still empty when it connects.
+  a1.list = [a1, a2, b3];
+  await start(a1, b3);
+  await world.until('they are connected', () => a1.process?.transport.isConnected(b3.info.id));
+  await start(b2);
+  // Otherwise a1 would follow the first cluster that has a leader.
+  drop([b2, b3], ({ to }) => to === a1.info.id);
+  await world.written(b2);
+  expect(a1.process?.transport.isConnected(b3.info.id)).toBe(true);
+  await start(a2);
+  await world.written(a1);
+  await world.until('both ends report the other cluster', () => a1.alarm && b3.alarm);
+  expect(a1.process?.transport.isConnected(b3.info.id)).toBe(false);
+  expect(historyOf(b3)).toEqual(historyOf(b2));
+  expect(world.crashes).toEqual([]);
+});
+
+it('empty members keep waiting after the member that has a history goes down, until it is empty too', async () => {
+  const [n1, n2, n3] = await three('a', 1);
+  await n1.start();
+  await world.written(n1);
+  for (const host of [n1, n2, n3]) host.list = [n1, n2, n3];
+  await start(n2, n3);
+  await world.until('both name the command', () => [n2, n3].every(({ alarm }) => alarm?.includes('--join a-n1:7101')));
+  await n1.stop();
+  await world.tick(5 * electionTicks);
+  expect([n2, n3].map(({ replica }) => replica?.status().term)).toEqual([0, 0]);
+  n1.directory = new Directory('n1');
+  await n1.start();
+  await world.written(n2);
+  expect(n2.alarm).toBeUndefined();
+});
+
+it('empty members do not bootstrap beside a renamed member', async () => {
+  const [n1, n2, n3] = await three('a', 1);
+  await n1.start();
+  await world.written(n1);
+  const [, , , n4] = (await world.site('b', 4)) as [Host, Host, Host, Host];
+  Object.assign(n4.info, { peerAddress: n1.info.peerAddress });
+  for (const host of [n2, n3]) host.list = [n4, n2, n3];
+  await start(n2, n3);
+  await world.tick(5 * electionTicks);
+  expect(n2.replica?.status().term).toBe(0);
+  expect(n2.alarm).toMatch(/n4's address \S+ belongs to n1, which has data/);
+});
