@@ -13,6 +13,7 @@ import { hint, type Terminal } from '../../terminal/terminal.js';
 import type { ClusterOptions } from '../../testing/cluster.js';
 import { consoleAddress } from '../console-address.js';
 import { defaultSettings, settingsText, writeSettings } from '../initial-settings.js';
+import { assertOneCluster } from '../up/directories.js';
 import { MemberProcesses } from '../up/member-processes.js';
 import { type Ready, ready } from '../up/readiness.js';
 import { assertAddressesFree } from '../up/taken-address.js';
@@ -67,6 +68,7 @@ async function up(named: string | undefined, terminal: Terminal): Promise<void> 
   }
   const settings = loadSettings(file);
   await assertAddressesFree(settings.members);
+  await assertOneCluster(settings, terminal);
   if (interrupted.aborted) return;
   const processes = new MemberProcesses(settings, terminal);
   const stopped = new AbortController();

@@ -1,0 +1,95 @@
+/**
+ * Checks that the data directories form one cluster, before `quorate up` starts any member. Empty members start fastest,
+ * so they could otherwise bootstrap a second cluster while the first one loads its data.
+ */
+import { readdir, stat } from 'node:fs/promises';
+import path from 'node:path';
+import { namesText } from '../../base/conditions/text.js';
+import { ExitCode, FatalError } from '../../base/errors.js';
+import { joinCommand, restoreSteps, twoClustersGuide } from '../../base/text/history-advice.js';
+import { shellWord } from '../../base/text/shell-word.js';
+import type { Label } from '../../member/repair/label.js';
+import type { MemberSettings, Settings } from '../../member/settings/settings.js';
+import { areSeparate, committedHistory, type History } from '../../replica/transport/history.js';
+import { type Terminal, withCommandPath } from '../../terminal/terminal.js';
+
+/** Larger directories are slow to read, and none of them is empty. Their members compare them when they connect. */
+const smallBytes = 2 ** 20;
+
+type Holder = MemberSettings & NonNullable<Label['applied']>;
+
+/** @throws FatalError */
+export async function assertOneCluster({ members, file }: Settings, terminal: Terminal): Promise<void> {
+  const sizes = await Promise.all(members.map(({ dataDirectory }) => databaseBytes(dataDirectory)));
+  if (members.length === 1 || sizes.every((size) => size === 0) || sizes.every((size) => size > smallBytes)) return;
+  const { readLabel } = await import('../../member/repair/label.js');
+  const holders: Holder[] = [];
+  const empty: MemberSettings[] = [];
+  for (const [at, member] of members.entries()) {
+    // A member explains best why its directory is unreadable.
+    const label = sizes[at] === 0 ? { isUsed: false } : await readLabel(member.dataDirectory).catch(() => undefined);
+    if (label?.applied?.membership.records) holders.push({ ...member, ...label.applied });
+    else if (label?.isUsed === false) empty.push(member);
+  }
+  const [newest] = holders.toSorted((a, b) => b.index - a.index);
+  if (!newest) return;
+  const { records = [], removed = [], voters } = newest.membership;
+  const unknown = empty.filter(({ id, name }) => !removed.includes(id) && !records.some((each) => each.name === name));
+  const others = holders.filter(
+    (each) => each.era.restoreId === newest.era.restoreId && areSeparate(historyOf(each), historyOf(newest)),
+  );
+  if (others.length > 0) throw separateError([holders.filter((each) => !others.includes(each)), others], file);
+  if (unknown.length > 0) {
+    const starts = holders.map(({ name }) => `quorate member --name ${name} --settings ${shellWord(file)}`);
+    const joins = unknown.map((member) => joinCommand(member, file, newest.clientAddress));
+    for (const command of [...starts, ...joins]) terminal.writeError(withCommandPath(terminal, `  ${command}`));
+    throw unknownMembersError(unknown, newest, file);
+  }
+  if (2 * empty.filter(({ id }) => voters.includes(id)).length > members.length) throw lostError(empty, newest);
+}
+
+function historyOf({ membership, era }: Holder): History {
+  return committedHistory(membership, era);
+}
+
+async function databaseBytes(directory: string): Promise<number> {
+  const names = await readdir(directory).catch(() => []);
+  const files = names.filter((name) => /\.(?:ldb|log)$/.test(name)).map((name) => path.join(directory, name));
+  const sizes = await Promise.all(
+    files.map((each) =>
+      stat(each).then(
+        ({ size }) => size + 1,
+        () => 0,
+      ),
+    ),
+  );
+  return sizes.reduce((sum, size) => sum + size, 0);
+}
+
+function namesOf(members: readonly { readonly name: string }[]): string {
+  return namesText(members.map(({ name }) => name).sort());
+}
+
+function separateError(sides: readonly (readonly Holder[])[], file: string): FatalError {
+  const described = sides.map(
+    (side) => `${namesOf(side)} (a cluster of ${namesOf(side[0]?.membership.records ?? [])})`,
+  );
+  return new FatalError(
+    `the data directories belong to different clusters with the same name: ${described.join(' versus ')}. Nothing was started or deleted. Choose a side, which need not be the larger one; "quorate data check DIRECTORY" describes each. Then move the other side's data directories aside, and run "quorate up --settings ${shellWord(file)}" again. See ${twoClustersGuide}`,
+    ExitCode.DATA,
+  );
+}
+
+function unknownMembersError(unknown: readonly MemberSettings[], { membership }: Holder, file: string): FatalError {
+  return new FatalError(
+    `${file} lists ${namesOf(unknown)}, but the data directories hold a cluster of ${namesOf(membership.records ?? [])}, and editing the file does not add a member. Nothing was started. To add ${unknown.length === 1 ? 'it' : 'them'}, run the commands above, each in its own terminal. Once "quorate status" shows all members, stop them, and "quorate up" runs them together`,
+    ExitCode.SETTINGS,
+  );
+}
+
+function lostError(empty: readonly MemberSettings[], { name, dataDirectory }: Holder): FatalError {
+  return new FatalError(
+    `the data directories of ${namesOf(empty)} are empty, so no majority has the data of ${name}. Nothing was started. Put them back if you have a copy. To continue with the data of ${name}, run "quorate data rescue ${shellWord(dataDirectory)} FILE", ${restoreSteps}`,
+    ExitCode.DATA,
+  );
+}
