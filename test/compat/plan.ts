@@ -4,6 +4,7 @@ import { cli } from './groups/cli.js';
 import { client } from './groups/client.js';
 import { libraryUpgrade, oldLibraries, oldMembers } from './groups/contract.js';
 import { data } from './groups/data.js';
+import { histories } from './groups/histories.js';
 import { publicInterface } from './groups/interface.js';
 import { libraries } from './groups/libraries.js';
 import { masterKey } from './groups/master-key.js';
@@ -46,13 +47,14 @@ export const groups: Readonly<Record<string, Entry>> = {
   protocol: { play: protocol, only: 'recorded' },
   poisoned: { play: poisoned, version: '0.2.0' },
   'master-key': { play: masterKey, version: '0.2.0' },
+  histories: { play: histories, version: '0.8.0', short: 'none' },
   quota: { play: quota, only: 'live', short: 'newest' },
   settings: { play: settingsFiles, runsRelease: false },
   proto: { play: protoFilesStay, runsRelease: false },
 };
 
 export function applies({ only, short, version }: Entry, release: Release, isShort: boolean): boolean {
-  if (version !== undefined) return version === release.version;
+  if (version !== undefined) return version === release.version && !(isShort && short === 'none');
   if (only === (release.isRecorded ? 'live' : 'recorded')) return false;
   return !isShort || short === undefined || (short === 'newest' && release === releases.at(-1));
 }
