@@ -28,6 +28,7 @@ export function membersAt(port: number, count = 3): MemberSettings[] {
 interface Status {
   readonly leader_name: string;
   readonly applied_index: string;
+  readonly first_index: string;
   readonly state_hash: string;
   readonly state_hash_index: string;
 }
@@ -121,6 +122,22 @@ export class MixedCluster {
   statuses(withStateHash = false): Promise<Status[]> {
     const request = { with_state_hash: withStateHash };
     return Promise.all(this.everyRaw.map((raw) => raw.call<Status>('quorate.v1.ClusterService/Status', request)));
+  }
+
+  /**
+   * Writes until these members have dropped the log entry after `index`, so that they can only send a Raft snapshot.
+   * @param index by default, the last one that they have applied
+   */
+  async overflowLog(names: readonly string[], index?: number): Promise<void> {
+    const statusOf = (name: string) => this.raw(name).callWithRetry<Status>('quorate.v1.ClusterService/Status');
+    const put = { key: Buffer.from('big'), value: Buffer.alloc(700_000, 65) };
+    for (const name of names) {
+      const missed = (index ?? Number((await statusOf(name)).applied_index)) + 1;
+      await untilSucceeds(`${name} has trimmed its log`, async () => {
+        await this.raw(name).callWithRetry('etcdserverpb.KV/Put', put);
+        return Number((await statusOf(name)).first_index) > missed;
+      });
+    }
   }
 
   /** Waits until every member has reached the highest applied index at the time of the call. */

@@ -17,8 +17,8 @@ export async function histories({ versions, checks }: Play): Promise<void> {
     writeFileSync(file(`${count}.yml`), JSON.stringify({ ...settings, members: members.slice(0, count) }));
     return ['--settings', file(`${count}.yml`)];
   };
-  const put = (name: string, key: string, bytes = 1) =>
-    cluster.raw(name).callWithRetry('etcdserverpb.KV/Put', { key: Buffer.from(key), value: Buffer.alloc(bytes) });
+  const put = (name: string, key: string) =>
+    cluster.raw(name).callWithRetry('etcdserverpb.KV/Put', { key: Buffer.from(key) });
   const untilLogged = (name: string, text: string) =>
     untilSucceeds(`${name} logs "${text}"`, async () => readFileSync(file(`${name}.log`), 'utf8').includes(text));
 
@@ -35,7 +35,7 @@ export async function histories({ versions, checks }: Play): Promise<void> {
   await checks.check('an upgraded member rejects the Raft snapshot of another, old cluster', async () => {
     for (const name of ['n2', 'n3']) cluster.start(name, 'old', listing(3));
     await cluster.ready('n2');
-    for (let at = 0; at < 6; at++) await put('n2', 'theirs', 700_000);
+    await cluster.overflowLog(['n2', 'n3'], 20);
     // Their term must be the higher one, or n1 would ignore them.
     for (let round = 0; round < 3; round++) {
       for (const name of ['n2', 'n3']) await cluster.stop(name);

@@ -74,7 +74,7 @@ class Upgrade {
       // Not a failure: 0.1.0 exits with 74 if it is stopped while reading its entire state.
       if (code !== 0)
         checks.note(`${name} exited with code ${code} when it was stopped: ${cluster.lastLogLines(name)}`);
-      if (leader !== undefined) await this.overflowLog(leader);
+      if (leader !== undefined) await cluster.overflowLog([leader]);
       cluster.start(name, version);
       await cluster.ready(name);
       return true;
@@ -87,13 +87,6 @@ class Upgrade {
       }));
     // Abort, because every further step would only time out.
     if (!caughtUp) throw new Error(`${name} did not recover: ${cluster.lastLogLines(name)}`);
-  }
-
-  private async overflowLog(leader: string): Promise<void> {
-    for (let i = 0; i < 6; i++) {
-      const put = { key: Buffer.from(`big/${i}`), value: Buffer.alloc(700_000, 65 + i) };
-      await this.cluster.raw(leader).callWithRetry('etcdserverpb.KV/Put', put);
-    }
   }
 
   async lead(name: string, what: string): Promise<void> {
