@@ -27,8 +27,8 @@ export interface Lease extends Timed, LeasedKeys {
   via: MemberId | undefined;
   extendedMs: number;
   expiredAt?: number;
-  /** The number of attached Consul session records. */
-  consulSessions?: number;
+  /** The number of attached Consul session records. Undefined instead of 0, as on a lease that was just loaded. */
+  consulSessions?: number | undefined;
   readonly ofRegistration: boolean;
   readonly ofMachine: boolean;
   /** The keys that are currently attached to the lease. */
@@ -206,7 +206,7 @@ export class LeaseTable {
 
   private moveSession(from: LeaseId, to: LeaseId): void {
     const [before, after] = [this.leases.get(from), this.leases.get(to)];
-    if (before) this.update(before, { consulSessions: (before.consulSessions ?? 0) - 1 });
+    if (before) this.update(before, { consulSessions: (before.consulSessions ?? 0) - 1 || undefined });
     if (after) this.update(after, { consulSessions: (after.consulSessions ?? 0) + 1 });
   }
 
