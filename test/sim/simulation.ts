@@ -266,7 +266,8 @@ export class Simulation {
       (i) => new ConsulHost(around, i),
     );
     this.followers = times(swarm.watches, (i) => new WatchClient(around, this.history, i));
-    this.consumers = times(discovery?.consumers ?? 0, (i) => new Consumer(around, this.history, i));
+    // These watch anonymously. With authentication, the population opens the watches.
+    this.consumers = times(users ? 0 : (discovery?.consumers ?? 0), (i) => new Consumer(around, this.history, i));
     this.readers = users ? [] : drawReaders(around, this.history);
     this.drains = new Drains(world, this.consumers, exact ? 1 + swarm.clockSpread : undefined);
     this.deployments = discovery && new Deployments(around, discovery.drainMs, sessions, this.drains);

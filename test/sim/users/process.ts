@@ -43,6 +43,8 @@ export async function inSimulatedProcess<T>(world: World, roster: Roster, run: (
       clearTimeout: clear,
       clearInterval: clear,
     }),
+    // Otherwise the run would wait forever, and the process would exit without a message.
+    replace(world, { awaitTurns: () => world.violated('assertion', 'a run with authentication must not yield') }),
     replace(timers, { setTimeout: (ms: number) => new Promise<void>((resolve) => later(resolve, ms)) }),
     replace(crypto, { randomBytes: (length: number) => Buffer.from(Array.from({ length }, () => random() * 256)) }),
   ];
