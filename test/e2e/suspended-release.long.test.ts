@@ -4,7 +4,7 @@ import { z } from 'zod';
 import { connect } from '../../src/client/index.js';
 import { TestCluster } from '../support/cluster.js';
 import { expectEqualStates } from '../support/equal-states.js';
-import { until } from '../support/until.js';
+import { until, untilSucceeds } from '../support/until.js';
 
 it('a user ends suspended releases after a restart and a Raft snapshot, and no member diverges', async () => {
   const cluster = await TestCluster.start({
@@ -15,8 +15,8 @@ it('a user ends suspended releases after a restart and a Raft snapshot, and no m
   const leader = await cluster.leader();
   const [restarted = '', lagging = ''] = cluster.others(leader);
   await cluster.client().auth.enable('root', 'a password');
-  const login = (name: string) => {
-    const endpoints = [cluster.member(leader).client];
+  const login = (name: string, member = leader) => {
+    const endpoints = [cluster.member(member).client];
     const client = connect({ endpoints, user: 'root', password: 'a password', timeoutMs: 60_000, consumer: { name } });
     onTestFinished(() => client.close());
     return client;
@@ -40,7 +40,10 @@ it('a user ends suspended releases after a restart and a Raft snapshot, and no m
 
   await cluster.signal(restarted, 'SIGTERM');
   cluster.boot(restarted);
-  await cluster.leader();
+  // `cluster.leader()` has no credentials.
+  const probe = login('probe', restarted);
+  const status = () => probe.cluster.status({ endpoint: cluster.member(restarted).client });
+  await untilSucceeds('it follows the leader again', async () => (await status()).leaderName === leader, 60_000);
   await cluster.signal(lagging, 'SIGTERM');
   // The leader trims the entries that the stopped member needs.
   for (let at = 0; at < 40; at++) await config.put('filler/large', `${at}`.padEnd(500_000));
@@ -51,6 +54,8 @@ it('a user ends suspended releases after a restart and a Raft snapshot, and no m
   await config.undo({ namespace: 'prod', key: 'undone' });
   for (const release of releases) expect(await config.releases.get(release)).toMatchObject({ state: 'TAKEN_BACK' });
   await auth.disable();
+  // Each member rejects anonymous requests until it has applied that.
+  await cluster.leader();
   await expectEqualStates(cluster, 60_000);
   expect(cluster.output(restarted)).not.toContain('installed a Raft snapshot');
 }, 300_000);
