@@ -48,8 +48,8 @@ export class Calls {
   ) {}
 
   /** Sends a command whose outcome does not matter. */
-  submit({ replica, clock }: SimMember, command: Command): void {
-    replica?.submit(command, '', clock.now() + 2_000, () => {}, undefined, this.userAt(replica));
+  submit({ replica, clock }: SimMember, command: Command, user?: Principal): void {
+    replica?.submit(command, '', clock.now() + 2_000, () => {}, undefined, user ?? this.userAt(replica));
   }
 
   /** In a run with authentication, the workloads act as the user `root` once the member knows it. */

@@ -275,7 +275,7 @@ export class Simulation {
     if (discovery) new Maintenance(around, sessions);
     if (workloads.releases(world)) new CanaryReleases(around);
     if (drawProposers(world.random('proposers'))) new Proposers(around, this.proposals);
-    if (workloads.tenants(world)) new Tenants(around);
+    if (workloads.tenants(world)) new Tenants(around, users);
     this.webhooks = drawWebhooks(world.random('webhooks')) ? new Webhooks(around) : undefined;
     this.population = users ? new Population(world, members, swarm.electionTicks * tickMs) : undefined;
     this.faults = new Faults(world, swarm, network, roster, calls, reshaping !== undefined);

@@ -9,7 +9,9 @@ import { since } from '../../src/base/levels.js';
 import type { QuotaTarget } from '../../src/base/quotas/quotas.js';
 import type { Random } from '../../src/base/random.js';
 import type { Command } from '../../src/core/machine/commands/all.js';
+import type { AuthChange } from '../../src/core/machine/commands/change-auth.js';
 import type { StateMachine } from '../../src/core/machine/state-machine.js';
+import { parseGrant } from '../../src/core/model/grant-text.js';
 import { del, document, publish, put, txn } from '../core/machine/builders.js';
 import type { SimMember } from './members.js';
 import type { WorkloadContext } from './traffic.js';
@@ -37,12 +39,18 @@ const compacted: readonly QuotaTarget[] = [
   { scope: 'namespace', name: 'app' },
   { scope: 'namespace', name: 'app/d1' },
 ];
+const grants = ['config write tenant/*', 'key readwrite tenant/*'].map((text) => parseGrant(text));
+const addRole: AuthChange = { action: 'addRole', role: 'tenant', grants };
+const addUser: AuthChange = { action: 'addUser', user: 'tenant', roles: ['tenant'] };
 
 export class Tenants {
   private readonly random: Random;
   private writes = 0;
 
-  constructor(private readonly around: WorkloadContext) {
+  constructor(
+    private readonly around: WorkloadContext,
+    private readonly hasUsers: boolean,
+  ) {
     this.random = around.world.random('tenant');
     this.later();
   }
@@ -63,7 +71,18 @@ export class Tenants {
     if (replica.machine.level >= since.tenantHistory && this.random() < 0.1)
       calls.submit(member, this.compact(replica.machine));
     const isAdmin = replica.machine.level >= since.quotas && this.random() < 0.15;
-    calls.submit(member, isAdmin ? this.changeQuota() : this.write());
+    if (isAdmin) calls.submit(member, this.changeQuota());
+    else if (this.hasUsers) this.writeAsUser(member, replica.machine);
+    else calls.submit(member, this.write());
+  }
+
+  /** Administrators and members are exempt from quotas, so `root` first creates a user for the tenant. */
+  private writeAsUser(member: SimMember, { auth }: StateMachine): void {
+    const { calls } = this.around;
+    const user = auth.users.get('tenant');
+    if (user) calls.submit(member, this.write(), user.id);
+    else if (auth.users.get('root'))
+      calls.submit(member, { kind: 'changeAuth', change: auth.roles.get('tenant') ? addUser : addRole });
   }
 
   private below(count: number): number {
