@@ -90,7 +90,7 @@ export class Liveness {
     await world.advance(world.now + restMs);
     // Self-preservation would hold the expiring instances for minutes.
     const ofSessions = sessions.length > 0 ? [{ namespace: 'app', name: 's' }] : [];
-    for (const { namespace, name: service } of population ? places : ofSessions) {
+    for (const { namespace, name: service } of [...(population ? places : []), ...ofSessions]) {
       const off = new Set<SimMember>();
       for (const member of this.alive) this.tryWrite(member, off, { ...selfPreservationOff, namespace, service });
       await this.within('self-preservation is disabled', () => off.size === this.alive.length);
