@@ -46,14 +46,19 @@ const duePerRound = 100;
 const retryMs = 2_000;
 /** Delay between checks whether a document is still in use. Each one queries all members. */
 const postponeMs = 10_000;
+/** A revert that has been due for this long raises the alarm, even if no attempt has found an obstacle. */
+const overdueMs = 5_000;
 
 export class ProposalSchedule {
   private reading = { wallMs: 0, takenAt: Number.NEGATIVE_INFINITY };
   private dueAt = 0;
   /** The retry time of each proposal whose revert is blocked, by proposal ID. */
   private readonly blocked = new Map<number, number>();
-  /** The retry time of each proposal that would delete a document in use, or that a freeze holds. */
+  /** The retry time of each proposal that would delete a document in use, that a freeze holds, or that has failed. */
   private readonly postponed = new Map<number, number>();
+  /** When this leader first saw each revert to be due. */
+  private dueReverts = new Map<number, number>();
+  private isAnnouncing = false;
   private alarmMessage = '';
   private readonly boundary: Boundary;
   private readonly now: () => number;
@@ -64,7 +69,7 @@ export class ProposalSchedule {
   }
 
   get isDue(): boolean {
-    return (this.hasWork || this.blocked.size > 0) && this.now() >= this.dueAt;
+    return (this.hasWork || this.blocked.size + this.dueReverts.size > 0) && this.now() >= this.dueAt;
   }
 
   private get hasWork(): boolean {
@@ -74,15 +79,20 @@ export class ProposalSchedule {
 
   /** Handles the scheduled proposals that are due. Never rejects; failures are retried on a later call. */
   async round(): Promise<void> {
-    this.dueAt = Number.POSITIVE_INFINITY;
-    await this.boundary.round('finding due proposals', async () => {
-      // Forget blocked reverts if this member no longer has to handle them. After a leader change, the new leader takes
-      // over the retries and the alarm.
-      if (this.blocked.size > 0 && !this.hasWork) this.blocked.clear();
-      else if (this.needsClocks()) await this.announceAll();
-      this.updateAlarm();
-    });
     this.dueAt = this.now() + pauseMs;
+    // An attempt may hang until its deadline, and the alarm must not wait for it.
+    if (!this.isAnnouncing) {
+      this.isAnnouncing = true;
+      await this.boundary.round('finding due proposals', async () => {
+        // Forget blocked reverts if this member no longer has to handle them. After a leader change, the new leader
+        // takes over the retries and the alarm.
+        if (!this.hasWork && this.blocked.size + this.dueReverts.size > 0) this.blocked.clear();
+        else if (this.needsClocks()) await this.announceAll();
+      });
+      this.isAnnouncing = false;
+      this.dueAt = this.now() + pauseMs;
+    }
+    await this.boundary.round('finding overdue reverts', async () => this.updateAlarm());
   }
 
   private needsClocks(): boolean {
@@ -136,7 +146,7 @@ export class ProposalSchedule {
     } catch (error) {
       // The content worker is busy or a document is in use, so leave the proposal for the next check of due proposals.
       if (!(error instanceof QuorateError)) throw error;
-      if (error.reason === 'DOCUMENT_IN_USE') this.postpone(id, error.message, postponeMs);
+      this.postpone(id, error.message, error.reason === 'DOCUMENT_IN_USE' ? postponeMs : 0);
       return true;
     }
     const outcome = await new Promise<Outcome | undefined>((resolve) => {
@@ -179,22 +189,34 @@ export class ProposalSchedule {
     );
   }
 
+  /** Returns the reverts that have been due for too long, whatever has kept them. */
+  private overdueIds(): number[] {
+    const now = this.now();
+    const { wallMs, takenAt } = this.reading;
+    // This member's clock is good enough for an alarm, if the majority's is unknown.
+    const nowMs = Number.isFinite(takenAt) ? wallMs + now - takenAt : Date.now();
+    const due = this.hasWork ? this.options.replica.machine.proposals.dueAt(nowMs) : [];
+    const reverts = due.filter(({ temporaryAt }) => temporaryAt > 0);
+    this.dueReverts = new Map(reverts.map(({ id }) => [id, this.dueReverts.get(id) ?? now]));
+    return [...this.dueReverts].flatMap(([id, since]) => (now - since >= overdueMs ? id : []));
+  }
+
   /** The alarm names no documents, because anyone who can read the cluster status sees alarms. */
   private updateAlarm(): void {
     const { replica, alarms } = this.options;
     for (const id of this.blocked.keys()) if (!replica.machine.proposals.isOpen(id)) this.blocked.delete(id);
-    const [id] = this.blocked.keys();
-    const others = this.blocked.size > 1 ? ` and ${this.blocked.size - 1} more` : '';
-    const message =
-      id === undefined
-        ? ''
-        : `the revert of temporary proposal ${id}${others} is overdue; ` +
-          `run "quorate config proposal ${id}" to see what blocks it`;
+    const [id, ...rest] = new Set([...this.blocked.keys(), ...this.overdueIds()]);
+    const others = rest.length > 0 ? ` and ${rest.length} more` : '';
+    const advice =
+      this.blocked.size > 0
+        ? `run "quorate config proposal ${id}" to see what blocks it`
+        : `run "quorate doctor", and see the leader's log`;
+    const message = id === undefined ? '' : `the revert of temporary proposal ${id}${others} is overdue; ${advice}`;
     if (message === this.alarmMessage) return;
     this.alarmMessage = message;
     alarms?.set(
       'undo',
-      message ? [{ kind: 'undo', member: replica.memberId, since: this.reading.wallMs, message }] : [],
+      message ? [{ kind: 'undo', member: replica.memberId, since: this.reading.wallMs || Date.now(), message }] : [],
     );
   }
 }

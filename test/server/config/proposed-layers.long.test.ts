@@ -1,8 +1,10 @@
 /** Proposals whose layers or dependents change while they wait or are in effect. */
 import { beforeEach, describe, expect, it, vi } from 'vitest';
+import { QuorateError } from '../../../src/base/errors.js';
 import { silentLog } from '../../../src/base/log.js';
 import type { ConfigClient, ProposeOptions } from '../../../src/client/index.js';
 import type { Alarm } from '../../../src/replica/monitor/alarms.js';
+import { mergeAndCheck } from '../../../src/server/config/merge-and-check.js';
 import { ProposalSchedule } from '../../../src/server/config/proposal-schedule.js';
 import { password, startMember } from '../secrets/fixture.js';
 import { configMember, outcomeText } from './config-member.js';
@@ -14,6 +16,8 @@ let config: ConfigClient;
 let schedule: ProposalSchedule;
 let aheadMs: number;
 let alarms: readonly Alarm[];
+let merge: typeof mergeAndCheck;
+let hasClocks: boolean;
 const logError = vi.fn();
 
 beforeEach(async () => {
@@ -24,12 +28,14 @@ beforeEach(async () => {
   ]);
   const { replica } = api();
   [aheadMs, alarms] = [0, []];
+  [merge, hasClocks] = [mergeAndCheck, true];
   logError.mockClear();
   schedule = new ProposalSchedule({
     replica: Object.assign(replica, { leadsSinceMs: 0 }),
     audit: { note: vi.fn() },
     log: { ...silentLog, error: logError },
-    queryClocks: async () => new Map(replica.members.map(({ name }) => [name, Date.now() + aheadMs])),
+    queryClocks: async () => new Map(hasClocks ? replica.members.map(({ name }) => [name, Date.now() + aheadMs]) : []),
+    merge: (...args) => merge(...args),
     now: () => performance.now() + aheadMs,
     alarms: {
       set(_kind, raised) {
@@ -101,6 +107,40 @@ describe('a temporary change of a layer', () => {
     expect((await quorate(`config ${verb} ${app}`)).code).toBe(0);
     await twoHoursPass();
     expect([await json(), alarms]).toEqual([{ a: 1, b }, []]);
+  });
+
+  it.each([
+    [
+      'the member is short of memory',
+      () => (merge = () => Promise.reject(new QuorateError('OVERLOADED', 'no memory'))),
+    ],
+    ['too few members report their clocks', () => (hasClocks = false)],
+  ])('raises an alarm while %s, and is undone afterwards', async (_cause, obstruct) => {
+    await schedule.round();
+    obstruct();
+    await twoHoursPass();
+    expect(alarms).toEqual([]);
+    aheadMs += 5_000;
+    await schedule.round();
+    expect(alarms).toMatchObject([{ kind: 'undo', message: expect.stringContaining(`proposal ${id} is overdue`) }]);
+    [merge, hasClocks] = [mergeAndCheck, true];
+    await twoHoursPass();
+    expect([await json(), alarms]).toEqual([{ a: 1, b: 1 }, []]);
+  });
+
+  it('raises an alarm while an attempt hangs', async () => {
+    let proceed: (() => void) | undefined;
+    merge = (...args) => new Promise<void>((resolve) => (proceed = resolve)).then(() => mergeAndCheck(...args));
+    const attempt = twoHoursPass();
+    await expect.poll(() => proceed).toBeDefined();
+    for (let round = 0; round < 2; round++) {
+      aheadMs += 5_000;
+      if (schedule.isDue) await schedule.round();
+    }
+    expect(alarms).toHaveLength(1);
+    proceed?.();
+    await attempt;
+    expect([await json(), alarms]).toEqual([{ a: 1, b: 1 }, []]);
   });
 
   it('does not violate a schema, and records why without quoting the dependent or its schema', async () => {
