@@ -25,6 +25,11 @@ export function responseBuffersFull(maxBytes: number): QuorateError {
   return overloaded(`unread responses exceed ${mebibytes(maxBytes)} on this member`, 'limits.responseBuffers');
 }
 
+/** Counts an eviction that closes a stream or a connection, and so creates no error. */
+export function onResponseEvicted(): void {
+  processMemory.onRejected('responseBufferBytes');
+}
+
 export function watchMemoryFull(maxBytes: number): QuorateError {
   processMemory.onRejected('watchMemoryBytes');
   const problem = `watches and open requests have used up this caller's share of ${mebibytes(maxBytes)} on this member`;

@@ -41,7 +41,8 @@ function streamedQueryOf(request: RangeRequest): RangeQuery {
 }
 
 class RangeStream implements Running {
-  private barrier: Waiting | undefined;
+  private waiting: Waiting | undefined;
+  private hasStarted = false;
   private showsReserved = false;
   private over = false;
 
@@ -53,13 +54,13 @@ class RangeStream implements Running {
   start(serializable: boolean): this {
     const { call, query } = this;
     if (serializable && query.revision <= call.revision && !call.replica.isBehind) this.read();
-    else this.barrier = call.readBarrier(call.waitUntil, (error) => (error ? call.fail(error) : this.read()));
+    else this.waiting = call.readBarrier(call.waitUntil, (error) => (error ? call.fail(error) : this.read()));
     return this;
   }
 
   cancel(): void {
     this.over = true;
-    this.barrier?.cancel();
+    this.waiting?.cancel();
   }
 
   /**
@@ -75,7 +76,13 @@ class RangeStream implements Running {
     const query = restrictRange(call.permissions, this.query);
     this.showsReserved = !query.hidesReserved;
     const pages = new PlainPages(query, call.revision);
-    const sendPages = () => call.inTurns(() => this.over || !this.sendPage(pages));
+    const step = (): boolean => {
+      if (this.over) return true;
+      if (call.room.has(this.hasStarted)) return !this.sendPage(pages);
+      this.waiting = call.whenRoom(this.hasStarted, () => this.sendPage(pages) && sendPages());
+      return true;
+    };
+    const sendPages = () => call.inTurns(step);
     call.onDrain(sendPages);
     sendPages();
   }
@@ -88,7 +95,8 @@ class RangeStream implements Running {
     // Kubernetes stops reading at the message that reaches the limit, and takes the revision and count from it.
     if (!isLast && pages.wanted === 0) return true;
     const items = encodeItems(pages.take());
-    if (!isLast) return call.write(messageOf(items));
+    this.hasStarted = true;
+    if (!isLast) return call.writeBulk(messageOf(items));
     const { more, count } = pages.result;
     const summary = RangeResponse.encode({ header: etcdHeader(call.replica, pages.current), more, count });
     this.over = true;

@@ -2,6 +2,7 @@
  * A watch stream of the native API. Starts with a snapshot or resumes from a revision, then sends changes. Also handles
  * resync, progress notifications and conflation.
  */
+import { smallBufferBytes } from '../../base/collections/buffer-budget.js';
 import { QuorateError } from '../../base/errors.js';
 import type { Revision } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
@@ -24,6 +25,8 @@ const encoded = new WeakMap<readonly Change[], Map<string, Buffer | undefined>>(
 
 /** Estimated heap usage per watched range, across the WatchView, the required permissions and the WatchHub's index. */
 const rangeBytes = 768;
+/** A state that fits in one frame, and is found in a few reads. */
+const smallState = { bytes: 16 * 1024, reads: 16 };
 
 export class WatchStream<Item, Content> implements Running, WatchSink, IdleListener, WatchPosition {
   lastChange = 0;
@@ -46,6 +49,11 @@ export class WatchStream<Item, Content> implements Running, WatchSink, IdleListe
   private behindSince: number | undefined;
   /** Conflated changes for a slow client. Undefined while the client receives every change. */
   private backlog: Backlog | undefined;
+  /**
+   * Set while a snapshot waits for room. A client fails over from a silent watch, and would take a progress message to
+   * mean that it has everything up to that revision, so it gets empty parts instead.
+   */
+  private emptyPart: (() => Buffer) | undefined;
 
   /**
    * @param progressMs the progress interval that the client asked for, or 0
@@ -143,7 +151,8 @@ export class WatchStream<Item, Content> implements Running, WatchSink, IdleListe
   }
 
   onIdle(leaderContactAgeMs: number): void {
-    const { watcher } = this;
+    const { watcher, emptyPart } = this;
+    if (emptyPart && !this.full) this.catching(() => this.write(emptyPart()));
     // Do not report progress while changes are still in the backlog or the send queue.
     if (this.full || !watcher || (this.backlog && this.backlog.size > 0)) return;
     const header = headerOf(this.call.replica, watcher.deliveredRevision);
@@ -201,7 +210,7 @@ export class WatchStream<Item, Content> implements Running, WatchSink, IdleListe
       if (this.ended) return;
       const { revision } = this.call;
       this.view.forget();
-      const sent = await this.sendParts(this.view.stateAt(revision), revision, resync);
+      const sent = await this.sendParts(revision, resync);
       if (!sent) continue;
       if (!this.ended) this.follow(revision);
       return;
@@ -209,37 +218,84 @@ export class WatchStream<Item, Content> implements Running, WatchSink, IdleListe
   }
 
   /** Returns false if the revision was compacted before the snapshot was complete. */
-  private async sendParts(reader: StateReader<Item>, revision: Revision, resync: boolean): Promise<boolean> {
+  private async sendParts(revision: Revision, resync: boolean): Promise<boolean> {
+    const { call, view } = this;
+    const reader = view.stateAt(revision);
+    const encode = (items: readonly Item[], more: boolean) =>
+      view.encodeSnapshot(headerOf(call.replica, revision), items, resync, more);
+    const isExempt = !call.room.has(false) && this.isSmall(view.stateAt(revision));
+    const unsent = call.reserveOutput();
     let part: Item[] = [];
     let bytes = 0;
-    const step = (): boolean => {
-      if (this.ended) return true;
-      const items = this.read(reader);
+    let hasStarted = false;
+    const send = (): void => {
+      unsent.release();
+      view.remember(part);
+      this.sendUpdate(revision, encode(part, !reader.done));
+      part = [];
+      bytes = 0;
+      hasStarted = true;
+    };
+    const readBatch = (): boolean => {
+      // Small parts let many streams share a tight budget, and limit what a stalled one holds.
+      const maxBytes = call.room.isTight ? smallBufferBytes : undefined;
+      const items = this.read(reader, maxBytes);
       if (!items) return false;
-      for (const item of items) bytes += this.view.sizeOf(item);
+      for (const item of items) bytes += view.sizeOf(item);
       part = part.length === 0 ? [...items] : part.concat(items);
-      if (bytes >= limits.watchPartBytes || reader.done) {
-        this.view.remember(part);
-        this.sendUpdate(
-          revision,
-          this.view.encodeSnapshot(headerOf(this.call.replica, revision), part, resync, !reader.done),
-        );
-        part = [];
-        bytes = 0;
-      }
+      if (bytes >= (maxBytes ?? limits.watchPartBytes) || reader.done) send();
+      else unsent.resize(bytes);
+      unsent.noteProgress();
       return true;
     };
-    for (let isReadable = step(); isReadable; isReadable = await this.call.paced(step)) {
-      if (part.length === 0) await this.untilWritable();
-      if (this.ended || reader.done) return true;
+    const step = (): boolean | Promise<boolean> => {
+      if (this.ended) return true;
+      if (isExempt || call.room.has(hasStarted)) return readBatch();
+      if (part.length === 0) return this.withRoom(hasStarted, readBatch, () => encode([], true));
+      send();
+      return true;
+    };
+    try {
+      for (let isReadable = step(); isReadable === true || (await isReadable); isReadable = await call.paced(step)) {
+        if (part.length === 0) await this.untilWritable();
+        if (this.ended || reader.done) return true;
+      }
+      return false;
+    } finally {
+      unsent.release();
     }
-    return false;
+  }
+
+  /** Whether the state is so small that it need not wait behind large snapshots. */
+  private isSmall(reader: StateReader<Item>): boolean {
+    let bytes = 0;
+    for (let reads = 0; reads < smallState.reads && bytes <= smallState.bytes && !reader.done; reads++)
+      for (const item of this.read(reader, smallState.bytes) ?? []) bytes += this.view.sizeOf(item);
+    return reader.done && bytes <= smallState.bytes;
+  }
+
+  /** Runs a step of a snapshot once the member's budget has room for it. Resolves to true if the stream ends first. */
+  private withRoom(hasStarted: boolean, step: () => boolean, emptyPart: () => Buffer): Promise<boolean> {
+    progressClock.touch(this);
+    this.emptyPart = emptyPart;
+    return new Promise((resolve) => {
+      const waiting = this.call.whenRoom(hasStarted, () => {
+        this.emptyPart = undefined;
+        resolve(step());
+      });
+      this.waiting = {
+        cancel() {
+          waiting.cancel();
+          resolve(true);
+        },
+      };
+    });
   }
 
   /** Returns undefined if the revision has been compacted. */
-  private read(reader: StateReader<Item>): readonly Item[] | undefined {
+  private read(reader: StateReader<Item>, maxBytes?: number): readonly Item[] | undefined {
     try {
-      return reader.read(this.call.machine);
+      return reader.read(this.call.machine, maxBytes);
     } catch (error) {
       if (error instanceof QuorateError && error.reason === 'REVISION_COMPACTED') return undefined;
       throw error;
@@ -337,7 +393,8 @@ export class WatchStream<Item, Content> implements Running, WatchSink, IdleListe
   private write(message: Buffer, holdMs?: number): void {
     if (this.ended) return;
     progressClock.touch(this);
-    if (this.call.write(message, holdMs)) return;
+    const isLive = this.watcher !== undefined && this.hasCaughtUp;
+    if (isLive || holdMs ? this.call.write(message, holdMs) : this.call.writeBulk(message)) return;
     this.full = true;
     this.watcher?.pause();
     this.behindSince ??= performance.now();

@@ -20,9 +20,10 @@ export interface StateReader<Item> {
   readonly done: boolean;
   /**
    * Reads the next batch of items, doing a bounded amount of work.
+   * @param maxBytes asks a reader of large items for a smaller batch
    * @throws QuorateError REVISION_COMPACTED
    */
-  read(machine: StateMachine): readonly Item[];
+  read(machine: StateMachine, maxBytes?: number): readonly Item[];
 }
 
 /**

@@ -4,6 +4,7 @@ import type { Socket } from 'node:net';
 import type { Boundary } from '../../base/faults.js';
 import { limits } from '../../base/limits.js';
 import type { Log } from '../../base/log.js';
+import { onResponseEvicted } from '../../base/quotas/limit-errors.js';
 import { ThrottledLog } from '../../base/throttled-log.js';
 import type { ZnodeEvent } from '../../core/model/znode.js';
 import type { Slot } from '../../net/connections/connections.js';
@@ -67,7 +68,10 @@ export class ZooKeeper implements ZnodeListener {
   private async serveWord(word: string, socket: Socket): Promise<void> {
     // Tools such as nc close their side as soon as they have sent the word.
     socket.allowHalfOpen = true;
-    const output = this.shared.calls.budgets.streams.reserve(() => socket.destroy());
+    const output = this.shared.calls.budgets.streams.reserve(() => {
+      onResponseEvicted();
+      socket.destroy();
+    });
     const timer = setTimeout(() => socket.destroy(), limits.firstBytesMs).unref();
     socket.resume().on('close', () => {
       clearTimeout(timer);

@@ -1,6 +1,7 @@
 import { BufferBudget } from '../../base/collections/buffer-budget.js';
 import type { CallerLimits } from '../../base/quotas/caller-limits.js';
 import { CallMemory } from '../../net/connections/call-memory.js';
+import { StreamRoom } from './stream-room.js';
 
 /** A request that is still incomplete after this long may be evicted to make room for another. */
 const stalledRequestMs = 1_000;
@@ -13,6 +14,7 @@ export class Budgets {
   readonly responses: BufferBudget;
   /** Separate from `responses`, because a stream message cannot be rejected: the only remedy is to close the stream. */
   readonly streams: BufferBudget;
+  readonly streamRoom: StreamRoom;
   readonly calls: CallMemory;
 
   constructor(private readonly limits: CallerLimits) {
@@ -22,6 +24,7 @@ export class Budgets {
       stalledMs: stalledResponseMs,
       ceiling: 2,
     });
+    this.streamRoom = new StreamRoom(this.streams);
     this.calls = new CallMemory(limits.watchMemoryBytes);
   }
 

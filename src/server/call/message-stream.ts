@@ -11,8 +11,9 @@ export interface MessageStream {
    * Queues one encoded message. Returns false if the queue is now full (limits.watchQueueBytes); wait for the `onDrain`
    * callback before writing again. Also returns false, and drops the message, if the stream has ended.
    * @param holdMs how long the message may wait to share a socket write with later ones
+   * @param isAlone if true, the queue counts as full until this message has left it
    */
-  write(message: Buffer, holdMs?: number): boolean;
+  write(message: Buffer, holdMs?: number, isAlone?: boolean): boolean;
   /** Sets the callback to run whenever a full queue has drained. */
   onDrain(callback: () => void): void;
   /** Ends the stream after the queued messages, with status OK if there is no error. Later calls do nothing. */
@@ -44,6 +45,7 @@ export interface Input {
 /** A MessageStream backed by a gRPC call. */
 export class GrpcMessageStream implements MessageStream {
   private readonly counted: CountedCall | undefined;
+  private maxBytes: number = limits.watchQueueBytes;
   private full = false;
   private ended = false;
   private drained: () => void = () => {};
@@ -57,10 +59,11 @@ export class GrpcMessageStream implements MessageStream {
     call.onSent(() => this.onSent());
   }
 
-  write(message: Buffer, holdMs?: number): boolean {
+  write(message: Buffer, holdMs?: number, isAlone = false): boolean {
     if (this.ended) return false;
     this.call.send(message, holdMs);
-    this.full = this.call.queuedBytes >= limits.watchQueueBytes;
+    this.maxBytes = isAlone ? 1 : limits.watchQueueBytes;
+    this.full = this.call.queuedBytes >= this.maxBytes;
     return !this.full;
   }
 
@@ -83,7 +86,7 @@ export class GrpcMessageStream implements MessageStream {
   }
 
   private onSent(): void {
-    if (!this.full || this.ended || this.call.queuedBytes > limits.watchQueueBytes / 2) return;
+    if (!this.full || this.ended || this.call.queuedBytes > this.maxBytes / 2) return;
     this.full = false;
     this.drained();
   }

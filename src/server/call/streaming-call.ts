@@ -18,6 +18,7 @@ import type { Dialect } from './dialect.js';
 import type { Step } from './long-work.js';
 import type { Input, MessageStream, Running } from './message-stream.js';
 import type { OpenCall } from './open-calls.js';
+import type { StreamRoom } from './stream-room.js';
 
 /** A MessageStream that can be closed when its RPC ends, after which writes are dropped. */
 export interface ClosableStream extends MessageStream {
@@ -180,6 +181,21 @@ export class StreamingCall extends Access implements MessageStream, Input, OpenC
 
   write(message: Buffer, holdMs?: number): boolean {
     return this.output.write(message, holdMs);
+  }
+
+  /** Like `write`, for data that the client can get later. Such a stream queues less while the budget is tight. */
+  writeBulk(message: Buffer): boolean {
+    return this.output.write(message, undefined, this.room.isTight);
+  }
+
+  get room(): Pick<StreamRoom, 'isTight' | 'has'> {
+    return this.calls.budgets.streamRoom;
+  }
+
+  /** Runs `step` when the budget for stream messages has room for one more. An exception ends the stream. */
+  whenRoom(hasStarted: boolean, step: () => void): Waiting {
+    const owner = [this.caller.userId ?? ANONYMOUS, this.caller.origin.address];
+    return this.calls.budgets.streamRoom.wait(hasStarted, owner, () => this.attempt(step));
   }
 
   onDrain(callback: () => void): void {

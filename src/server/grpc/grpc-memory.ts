@@ -1,5 +1,5 @@
 import type { Socket } from 'node:net';
-import { requestBuffersFull, watchMemoryFull } from '../../base/quotas/limit-errors.js';
+import { onResponseEvicted, requestBuffersFull, watchMemoryFull } from '../../base/quotas/limit-errors.js';
 import type { ConnectionMemory } from '../../net/grpc/memory.js';
 import type { Budgets } from '../call/budgets.js';
 
@@ -8,7 +8,11 @@ export function grpcMemory({ requests, responses, streams, calls }: Budgets, soc
   const account = calls.accountOf(socket);
   return {
     reserveInput: (onEvicted) => requests.reserve(onEvicted),
-    reserveOutput: (isStream, onEvicted) => (isStream ? streams : responses).reserve(onEvicted),
+    reserveOutput: (isStream, onEvicted) =>
+      (isStream ? streams : responses).reserve(() => {
+        onResponseEvicted();
+        onEvicted();
+      }),
     reserve: (bytes, isStream) => account.tryReserve(bytes, isStream),
     release: (bytes) => account.release(bytes),
     statusOf(full) {

@@ -189,11 +189,11 @@ class DocumentReader implements StateReader<ConfigVersion> {
     return this.next === this.keys.length && this.pages.done;
   }
 
-  read(machine: StateMachine): readonly ConfigVersion[] {
+  read(machine: StateMachine, maxBytes = bytesPerRead): readonly ConfigVersion[] {
     if (this.next === this.keys.length) this.nextPage(machine);
     const found: ConfigVersion[] = [];
     let bytes = 0;
-    while (this.next < this.keys.length && found.length < documentsPerRead && bytes < bytesPerRead) {
+    while (this.next < this.keys.length && found.length < documentsPerRead && bytes < maxBytes) {
       const key = this.keys[this.next++];
       const name = key === undefined ? undefined : parseConfigKey(key);
       const document = name && versionFor(machine, this.reading, name.key, this.revision);

@@ -1,0 +1,71 @@
+/**
+ * Lets streams that can wait, such as a watch's snapshot, share the budget for stream messages. If each filled its own
+ * queue, they would exceed the budget together and evict each other, and none would ever finish.
+ */
+import type { BufferBudget } from '../../base/collections/buffer-budget.js';
+import { FairShare, type OwnerPath } from '../../base/collections/fair-share.js';
+import type { Waiting } from '../../replica/types.js';
+
+/** Shares of the budget. Above the first, a stream should queue only one small message at a time. */
+const tightShare = 0.25;
+/**
+ * Streams that have started may exceed the budget, so that stalled newcomers cannot hold them up. Exceeding it is also
+ * what evicts the stalled ones. The rest, up to the budget's ceiling, is for messages that cannot wait.
+ */
+const startedShare = 1.5;
+/** Streams that cannot wait may keep the budget full for good, so one step is let through whenever none has run for this long. */
+const trickle = { ms: 250, share: 1.75 };
+const pollMs = 5;
+const stepsPerPoll = 16;
+
+export class StreamRoom {
+  private readonly started = new FairShare<() => void>();
+  private readonly starting = new FairShare<() => void>();
+  private timer: NodeJS.Timeout | undefined;
+  private idlePolls = 0;
+
+  constructor(private readonly budget: Pick<BufferBudget, 'bytes' | 'maxBytes'>) {}
+
+  get isTight(): boolean {
+    return this.budget.bytes > tightShare * this.budget.maxBytes;
+  }
+
+  /** Whether a stream may send a message now. Otherwise it must wait. */
+  has(hasStarted: boolean): boolean {
+    return this.queueOf(hasStarted).size === 0 && this.fits(hasStarted);
+  }
+
+  /** Calls `step`, which must not throw, when it may send one message. */
+  wait(hasStarted: boolean, owner: OwnerPath, step: () => void): Waiting {
+    const queue = this.queueOf(hasStarted);
+    queue.push(owner, step);
+    this.timer ??= setInterval(() => this.poll(), pollMs).unref();
+    return { cancel: () => queue.delete(step) };
+  }
+
+  private poll(): void {
+    this.idlePolls++;
+    for (const hasStarted of [true, false]) {
+      const queue = this.queueOf(hasStarted);
+      for (let steps = 0; steps < stepsPerPoll && queue.size > 0 && this.fits(hasStarted); steps++) this.runNext(queue);
+    }
+    if (this.idlePolls * pollMs >= trickle.ms && this.budget.bytes <= trickle.share * this.budget.maxBytes)
+      this.runNext(this.queueOf(this.started.size > 0));
+    if (this.started.size + this.starting.size > 0) return;
+    clearInterval(this.timer);
+    this.timer = undefined;
+  }
+
+  private runNext(queue: FairShare<() => void>): void {
+    this.idlePolls = 0;
+    queue.shift()?.();
+  }
+
+  private fits(hasStarted: boolean): boolean {
+    return this.budget.bytes <= (hasStarted ? startedShare : 1) * this.budget.maxBytes;
+  }
+
+  private queueOf(hasStarted: boolean): FairShare<() => void> {
+    return hasStarted ? this.started : this.starting;
+  }
+}
