@@ -19,6 +19,7 @@ import {
   term,
 } from '../../src/base/ids.js';
 import { silentLog } from '../../src/base/log.js';
+import { processMemory } from '../../src/base/memory/process-memory.js';
 import type { Request, Run } from '../../src/core/machine/batch.js';
 import type { Command } from '../../src/core/machine/commands/all.js';
 import { StateMachine } from '../../src/core/machine/state-machine.js';
@@ -180,7 +181,11 @@ export class FakeReplica implements Replica {
    * @param recentBytes size of the watch hub's buffer of recent changes; a small value forces watchers to read history
    */
   constructor({ recentBytes = 1 << 20 } = {}) {
-    this.machine = new StateMachine({ reader: { read: (ref) => this.version(ref) }, cacheBytes: 1 << 20 });
+    this.machine = new StateMachine({
+      reader: { read: (ref) => this.version(ref) },
+      cacheBytes: 1 << 20,
+      maxResultBytes: processMemory.budget('etcdResponseBytes'),
+    });
     this.machine.finishLoad(undefined);
     const watches = this.faults.boundary('watches');
     this.hub = new Hub({

@@ -15,6 +15,8 @@ interface RequestContext {
   command: StatedCommand | undefined;
   /** The member that sent the request. Undefined at feature levels that do not record it. */
   via: MemberId | undefined;
+  /** See StateMachineOptions.maxResultBytes. It differs between members, so it must never affect the state. */
+  maxResultBytes: number;
 }
 
 export interface EntryState extends RequestContext, TouchedServices, ReplacedVersions {
@@ -37,13 +39,19 @@ interface StatedCommand extends WithContext {
   readonly changes?: readonly ConfigChange[];
 }
 
-export const noRequest: Readonly<RequestContext> = { principal: ANONYMOUS, command: undefined, via: undefined };
+export const noRequest: Readonly<RequestContext> = {
+  principal: ANONYMOUS,
+  command: undefined,
+  via: undefined,
+  maxResultBytes: Number.POSITIVE_INFINITY,
+};
 
 export function newEntryState(): EntryState {
   return {
     principal: ANONYMOUS,
     command: undefined,
     via: undefined,
+    maxResultBytes: Number.POSITIVE_INFINITY,
     chosenIds: 0,
     storedRequests: 0,
     storedPackets: 0,

@@ -112,6 +112,11 @@ export interface StateMachineOptions {
   readonly reader: VersionReader;
   /** The size of the value cache. */
   readonly cacheBytes: number;
+  /**
+   * A write stops reading values for its result once they exceed this size, and the caller must then reject the result
+   * as too large. That does not apply to a request with an ID, whose result is stored.
+   */
+  readonly maxResultBytes?: number;
   /** Overrides the limits. For tests only. */
   readonly boundsAt?: BoundsAt;
 }
@@ -129,10 +134,12 @@ export class StateMachine {
   private readonly parts: Parts;
   private readonly log: ChangeLog;
   private readonly boundsAt: BoundsAt;
+  private readonly maxResultBytes: number;
   private appliedTerm: Term = termOf(0);
 
   constructor(options: StateMachineOptions) {
     this.boundsAt = options.boundsAt ?? boundsAt;
+    this.maxResultBytes = options.maxResultBytes ?? Number.POSITIVE_INFINITY;
     const bounds = { ...this.boundsAt(since.first) };
     const level = () => this.parts.level;
     const entry = () => this.parts;
@@ -438,7 +445,9 @@ export class StateMachine {
         const outcome = this.applyOnce(request);
         outcomes?.push({ sequence: run.firstSequence + i, outcome });
       } else {
+        this.parts.maxResultBytes = this.maxResultBytes;
         const result = this.run(request.command, outcomes !== undefined);
+        this.parts.maxResultBytes = Number.POSITIVE_INFINITY;
         outcomes?.push({ sequence: run.firstSequence + i, outcome: { result, revision: this.revision } });
       }
     }

@@ -1,13 +1,16 @@
 /** Implements the `etcdserverpb.KV` service. */
 
 import { revision as revisionOf } from '../../base/ids.js';
+import { processMemory } from '../../base/memory/process-memory.js';
 import { restrictRange, restrictTxn } from '../../core/machine/auth/key-permissions.js';
 import { isReadOnly } from '../../core/machine/commands/txn.js';
+import { sizeOf } from '../../core/machine/kv/range.js';
 import type { TxnCommand } from '../../core/machine/types.js';
 import { need, type RequiredPermission } from '../../core/model/grant.js';
 import { instancePermission } from '../../core/model/instance-permission.js';
 import { REGISTRY_ROOT } from '../../core/model/registry-keys.js';
 import { staleRead } from '../../server/call/call.js';
+import { checkResponseSize } from '../../server/call/response-size.js';
 import type { UnaryCall } from '../../server/call/unary-call.js';
 import type { Handlers } from '../../server/grpc/handlers.js';
 import {
@@ -85,6 +88,11 @@ function onDeleteRange(request: DeleteRangeRequest, call: UnaryCall<DeleteRangeR
   const command = deleteCommandOf(request);
   checkDeleteSize(request);
   call.executeOrFail(command, '', 'deleteRange', (result, revision) => {
+    // Checked first, because encoding would copy the values. The list is incomplete if it is too large.
+    checkResponseSize(
+      result.previous.reduce((sum, each) => sum + sizeOf(each), 0),
+      processMemory.budget('etcdResponseBytes'),
+    );
     call.reply(deleteResponseOf(result, etcdHeader(call.replica, revision)));
   });
 }

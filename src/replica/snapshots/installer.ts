@@ -3,6 +3,7 @@ import { assert } from '../../base/assert.js';
 import { ExitCode, FatalError } from '../../base/errors.js';
 import type { Term } from '../../base/ids.js';
 import type { Log } from '../../base/log.js';
+import { processMemory } from '../../base/memory/process-memory.js';
 import { heapMiBFor } from '../../base/system/memory.js';
 import type { BoundsAt } from '../../core/machine/bounds.js';
 import { memoryOfKey } from '../../core/machine/footprint.js';
@@ -163,7 +164,9 @@ export async function loadMachine(
   boundsAt?: BoundsAt,
   maxBytes = Number.POSITIVE_INFINITY,
 ): Promise<StateMachine> {
-  const machine = new StateMachine({ reader: store, cacheBytes, ...(boundsAt && { boundsAt }) });
+  // Only the etcd API reads values in a write.
+  const maxResultBytes = processMemory.budget('etcdResponseBytes');
+  const machine = new StateMachine({ reader: store, cacheBytes, maxResultBytes, ...(boundsAt && { boundsAt }) });
   let records = 0;
   /**
    * Set once the data exceeds the memory limit: its estimated total size. The remaining records are then only counted,

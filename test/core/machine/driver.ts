@@ -39,9 +39,10 @@ export class Driver {
   constructor(
     cacheBytes = 1_000_000,
     private readonly bounds: Bounds = limits,
+    maxResultBytes = Number.POSITIVE_INFINITY,
   ) {
     this.storage = new MemoryReader();
-    this.machine = new StateMachine({ reader: this.storage, cacheBytes, boundsAt: () => bounds });
+    this.machine = new StateMachine({ reader: this.storage, cacheBytes, maxResultBytes, boundsAt: () => bounds });
     this.machine.finishLoad(undefined);
   }
 

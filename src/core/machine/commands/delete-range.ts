@@ -7,7 +7,7 @@ import { missingForKeys } from '../auth/key-permissions.js';
 import { undoOfInstance } from '../changes/undo-rules.js';
 import { scopes } from '../gate.js';
 import type { KeyEntry } from '../kv/key-index.js';
-import { eachKey } from '../kv/range.js';
+import { eachKey, sizeOf } from '../kv/range.js';
 import { reservedKey, touchesReserved } from '../kv/reserved.js';
 import type { Parts } from '../parts.js';
 import type { DeleteRangeCommand, DeleteRangeResult } from '../types.js';
@@ -58,8 +58,13 @@ export function runDeleteRange(parts: Parts, command: DeleteRangeCommand, detail
   });
   if (found.length === 0) return NONE;
   const previous: KeyVersion[] = [];
+  let bytes = 0;
   for (const { key, entry } of found) {
-    if (command.prevKv && detail) previous.push(keys.newest(entry));
+    if (command.prevKv && detail && bytes <= parts.maxResultBytes) {
+      const version = keys.newest(entry);
+      previous.push(version);
+      bytes += sizeOf(version);
+    }
     keys.delete(key, entry);
   }
   return { kind: 'deleteRange', deleted: found.length, previous };

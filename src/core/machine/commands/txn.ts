@@ -13,7 +13,7 @@ import { LEASE_BYTES, memoryOfKey } from '../footprint.js';
 import { type Growth, growthOfPut } from '../growth.js';
 import { holds } from '../kv/compare.js';
 import type { KeySpace } from '../kv/key-space.js';
-import { checkRevisionInTxn, eachKey, rangeOf } from '../kv/range.js';
+import { checkRevisionInTxn, eachKey, rangeUpTo, sizeOf } from '../kv/range.js';
 import { reservedKey, touchesReserved } from '../kv/reserved.js';
 import type { Parts } from '../parts.js';
 import { checkTxnQuota } from '../quotas/txn-quota.js';
@@ -106,7 +106,7 @@ function runTxn(parts: Parts, txn: TxnCommand, detail: boolean): TxnResult | Err
   }
   path.rewind();
   if (registry) writeInstances(parts, registry);
-  const result = run(parts, txn, path, detail);
+  const result = run(parts, txn, path, { bytes: detail ? parts.maxResultBytes : -1 });
   if (registry) settleLeases(parts, registry);
   parts.keys.commit();
   return result;
@@ -186,27 +186,42 @@ function checkRead({ keys }: Parts, operation: Operation): ErrorResult | undefin
   return operation.kind === 'range' ? checkRevisionInTxn(keys, operation) : undefined;
 }
 
-function run(parts: Parts, txn: TxnCommand, path: Path, detail: boolean): TxnResult {
+/** The bytes that the result may still hold. Negative if this member does not need it, or it is too large already. */
+interface Room {
+  bytes: number;
+}
+
+function run(parts: Parts, txn: TxnCommand, path: Path, room: Room): TxnResult {
   const succeeded = path.next();
   const responses: OperationResult[] = [];
   for (const operation of succeeded ? txn.success : txn.failure) {
     // Ranges have no side effects, so skip them if this member does not need the result.
-    if (operation.kind === 'range' && !detail) continue;
-    responses.push(runOperation(parts, operation, path, detail));
+    if (operation.kind === 'range' && room.bytes < 0) continue;
+    const response = runOperation(parts, operation, path, room);
+    room.bytes -= bytesReadBy(response);
+    responses.push(response);
   }
   return { kind: 'txn', succeeded, responses };
 }
 
-function runOperation(parts: Parts, operation: Operation, path: Path, detail: boolean): OperationResult {
+/** A nested txn has counted its own operations. */
+function bytesReadBy(result: OperationResult): number {
+  if (result.kind === 'txn') return 0;
+  if (result.kind === 'put') return result.previous ? sizeOf(result.previous) : 0;
+  return (result.kind === 'range' ? result.items : result.previous).reduce((sum, each) => sum + sizeOf(each), 0);
+}
+
+function runOperation(parts: Parts, operation: Operation, path: Path, room: Room): OperationResult {
+  const detail = room.bytes >= 0;
   switch (operation.kind) {
     case 'range':
-      return rangeOf(parts.keys, operation, Number.POSITIVE_INFINITY, true);
+      return rangeUpTo(parts.keys, operation, room.bytes);
     case 'put':
       return runPut(parts, operation, detail);
     case 'deleteRange':
       return runDeleteRange(parts, operation, detail);
     case 'txn':
-      return run(parts, operation, path, detail);
+      return run(parts, operation, path, room);
     default:
       return unreachable(operation);
   }

@@ -51,6 +51,25 @@ export function rangeOf(keys: KeySpace, query: RangeQuery, maxBytes: number, cou
   return isGet ? oneKey(keys, query) : plainRange(keys, query, maxBytes, counting);
 }
 
+/** Like rangeOf, for a result that has no pages. It ends with the first item that exceeds `maxBytes`. */
+export function rangeUpTo(keys: KeySpace, query: RangeQuery, maxBytes: number): RangeResult {
+  if (query.end === undefined || query.keysOnly) return rangeOf(keys, query, Number.POSITIVE_INFINITY, true);
+  const found = rangeOf(keys, { ...query, keysOnly: true }, Number.POSITIVE_INFINITY, true);
+  const items: KeyVersion[] = [];
+  let bytes = 0;
+  for (const { key } of found.items) {
+    const item = versionAt(keys, key, query.revision);
+    items.push(item);
+    bytes += sizeOf(item);
+    if (bytes > maxBytes) break;
+  }
+  return { ...found, items };
+}
+
+function versionAt(keys: KeySpace, key: Key, revision: Revision): KeyVersion {
+  return present(keys.at(present(keys.index.get(key), existing), revision), existing);
+}
+
 function oneKey(keys: KeySpace, { key, revision }: RangeQuery): RangeResult {
   const entry = keys.index.get(key);
   const found = entry && keys.at(entry, revision);
@@ -103,8 +122,7 @@ function arrangedRange(keys: KeySpace, query: RangeQuery): RangeResult {
   const scanQuery = beforeArranging(query);
   const { items: found, count } = plainRange(keys, scanQuery, Number.POSITIVE_INFINITY, true);
   const { items, more } = arrange(found, query);
-  const withValue = ({ key }: KeyVersion): KeyVersion =>
-    present(keys.at(present(keys.index.get(key), existing), query.revision), existing);
+  const withValue = ({ key }: KeyVersion): KeyVersion => versionAt(keys, key, query.revision);
   return { kind: 'range', items: scanQuery.keysOnly && !query.keysOnly ? items.map(withValue) : items, count, more };
 }
 
