@@ -13,7 +13,7 @@ import { processMemory } from '../base/memory/process-memory.js';
 import { packageVersion } from '../base/package.js';
 import { parseAddress } from '../base/settings/address.js';
 import { SystemCpu } from '../base/system/cpu.js';
-import { heapLimit } from '../base/system/memory.js';
+import { plannedHeap } from '../base/system/memory.js';
 import { ProcessGauges } from '../base/system/memory-use.js';
 import { isSupervised } from '../base/system/parent-channel.js';
 import { errorMessage } from '../base/thrown.js';
@@ -69,7 +69,7 @@ const memoryCheckMs = 50;
 const heartbeatTicks = 4;
 
 const clock = { now: () => performance.now(), wall: Date.now };
-const heapBytes = heapLimit();
+const heapBytes = plannedHeap();
 
 export interface MemberContext {
   readonly settings: Settings;

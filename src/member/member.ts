@@ -8,7 +8,7 @@ import type { Log } from '../base/log.js';
 import { processMemory } from '../base/memory/process-memory.js';
 import { allocatorWarning } from '../base/system/allocator.js';
 import { killUnlessExiting } from '../base/system/exit.js';
-import { availableMemory, heapLimit } from '../base/system/memory.js';
+import { availableMemory, heapLimit, plannedHeap } from '../base/system/memory.js';
 import { isSupervised } from '../base/system/parent-channel.js';
 import { notifyReady } from '../base/system/service-manager.js';
 import { memberLoadedChannel } from '../base/system/startup-channel.js';
@@ -66,12 +66,12 @@ export class Member {
 
   async run(): Promise<ExitCode> {
     const { settings, self, log, fail, onRemoved } = this;
-    const memoryBudget = holdingOf(settings.quotaBytes, heapLimit());
+    const memoryBudget = holdingOf(settings.quotaBytes, heapLimit(), plannedHeap());
     const memoryPlan = processMemory.start({
       hostBytes: availableMemory(),
       // Other members with an address on this host may well have containers of their own.
       members: isSupervised() ? membersOnHostOf(settings, self).length : 1,
-      heapBytes: heapLimit(),
+      heapBytes: plannedHeap(),
       configured: { ...settings.limits, quotaBytes: settings.quotaBytes },
     });
     for (const warning of [overcommitmentOf(memoryPlan, settings, heapLimit()), allocatorWarning()])

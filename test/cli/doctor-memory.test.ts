@@ -8,7 +8,7 @@ function check(unreclaimableMiB: number | undefined, residentMiB: number, recent
   const memory =
     unreclaimableMiB === undefined
       ? null
-      : { unreclaimableBytes: unreclaimableMiB * MiB, limitBytes, recentRejections };
+      : { unreclaimableBytes: unreclaimableMiB * MiB, limitBytes, startupLimitBytes: limitBytes, recentRejections };
   const status = { name: 'n1', memoryBytes: residentMiB * MiB, memoryLimitBytes: limitBytes, memory };
   return checkMemberMemory(status).map(({ state, found }) => `${state}: ${found}`);
 }
@@ -25,4 +25,32 @@ test.each([undefined, 0])('a member that reports only its resident size gets no 
 
 test('rejections are named although the member stayed well below its limit', () => {
   expect(check(172, 200, 31)[1]).toMatch(/^warning: rejected 31 requests in the last minute, because 512 MiB/);
+});
+
+function afterChange(startupMiB: number, shareMiB: number, nowMiB: number) {
+  const memory = {
+    unreclaimableBytes: 220 * MiB,
+    limitBytes: shareMiB * MiB,
+    startupLimitBytes: startupMiB * MiB,
+    recentRejections: 0,
+  };
+  return checkMemberMemory({ name: 'n1', memoryBytes: 0, memoryLimitBytes: nowMiB * MiB, memory });
+}
+
+test.each([
+  [256, 512],
+  [512, 256],
+])('a limit that has changed from %i to %i MiB is shown with the old one', (before, now) => {
+  const [use, change] = afterChange(before, before, now);
+  expect(use?.found).toBe('the process uses 220 MiB of 256 MiB');
+  expect(change).toMatchObject({ state: 'warning', advice: expect.stringContaining('restart') });
+  expect(change?.found).toMatch(new RegExp(`now ${now} MiB, .* ${before} MiB`));
+});
+
+test.each([
+  ["a member's share under quorate up", 900, 300, 900],
+  ['a small drift', 900, 900, 890],
+  ['a member that does not report its first limit', 0, 300, 900],
+])('%s is no change of the limit', (_what, startup, share, now) => {
+  expect(afterChange(startup, share, now)).toHaveLength(1);
 });

@@ -1,6 +1,6 @@
 import { expect, test, vi } from 'vitest';
 import { silentLog } from '../../src/base/log.js';
-import { ProcessMemory } from '../../src/base/memory/process-memory.js';
+import { ProcessMemory, ResponseClaim } from '../../src/base/memory/process-memory.js';
 import { heapLimitFor, heapPerMember } from '../../src/base/system/memory.js';
 import type { MemoryGauges } from '../../src/base/system/memory-use.js';
 import { MemoryMonitor } from '../../src/member/memory-monitor.js';
@@ -31,7 +31,7 @@ function member(hostMiB: number, liveHeapMiB = 30) {
     return monitor.report;
   };
   after(50);
-  return { memory, plan, warn, after, collectedByV8: () => onCollected() };
+  return { memory, plan, use, warn, after, collectedByV8: () => onCollected() };
 }
 
 test('a small member collects dead buffers and batches before they use up their budget', () => {
@@ -51,10 +51,51 @@ test("V8's own collections make a forced one unnecessary", () => {
   }
 });
 
-test('garbage on the heap is collected only near the limit, and not again without new garbage', () => {
+test('garbage on the heap is collected only near the limit', () => {
   const { after } = member(256);
-  expect(after(1_000, { heapGarbageMiB: 80, usedMiB: 150 }).collections).toBe(0);
-  expect(after(10_000, { usedMiB: 190 }).collections).toBe(1);
+  expect(after(10_000, { heapGarbageMiB: 80, usedMiB: 120 }).collections).toBe(0);
+  expect(after(500, { usedMiB: 190 }).collections).toBe(1);
+});
+
+test('data that dies after a collection is collected too, although nothing is allocated', () => {
+  const { after, collectedByV8 } = member(256);
+  after(50, { bufferGarbageMiB: 10, usedMiB: 100 });
+  collectedByV8();
+  expect(after(100, { usedMiB: 180 }).collections).toBe(1);
+  expect(after(3_000).collections).toBe(2);
+  // One more follows the last measurement near the limit.
+  expect(after(60_000, { usedMiB: 100 }).collections).toBe(3);
+});
+
+test.each([
+  [256, 30, 190, 8],
+  [2_048, 640, 1_700, 1],
+])('a member of %i MiB that stays near its limit collects rarely', (hostMiB, heapMiB, usedMiB, perMinute) => {
+  const { after } = member(hostMiB, heapMiB);
+  const { collections } = after(120_000, { usedMiB });
+  expect(after(60_000).collections - collections).toBeLessThanOrEqual(perMinute);
+});
+
+test('a response may take the free memory, and one of several that do not fit together finishes', () => {
+  const { memory, use, after } = member(256);
+  after(50, { usedMiB: 100 });
+  const [first, second] = [new ResponseClaim(memory), new ResponseClaim(memory)];
+  first.add(60 * MiB);
+  use.usedMiB = 160;
+  second.add(60 * MiB);
+  use.usedMiB = 220;
+  expect(() => first.add(10 * MiB)).toThrow('too little free memory');
+  second.add(MiB);
+  const { collections } = after(0);
+  expect(after(50)).toMatchObject({ collections: collections + 1, rejections: 1 });
+});
+
+test('a member at its limit still builds ordinary responses', () => {
+  const { memory, after } = member(256);
+  after(50, { usedMiB: 250 });
+  const claim = new ResponseClaim(memory);
+  claim.add(8 * MiB);
+  expect(() => claim.add(MiB)).toThrow('too little free memory');
 });
 
 test('a large member is paused for a collection only when it is short of memory', () => {
@@ -98,4 +139,11 @@ test('rejections count as recent for a minute', () => {
   memory.onRejected('pendingBytes');
   expect(after(55_000)).toMatchObject({ rejections: 1, recentRejections: 1 });
   expect(after(10_000)).toMatchObject({ rejections: 1, recentRejections: 0 });
+});
+
+test("the parts of a small member's large response keep their text", () => {
+  const claim = new ResponseClaim(member(256).memory);
+  const texts = Array.from({ length: 13 }, (_, i) => `${i}é${'x'.repeat(3 * MiB)}`);
+  const parts = texts.map((text) => claim.encode(text));
+  expect(parts.every((part, i) => part.toString() === texts[i])).toBe(true);
 });

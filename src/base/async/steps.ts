@@ -3,6 +3,15 @@
 /** Yields after about a millisecond of work, and returns the result. */
 export type Steps<T> = Generator<void, T, void>;
 
+/** A piece of text, or undefined after a step's worth of other work. */
+export type Piece = string | undefined;
+
+/** Accounts for memory (see ResponseClaim). */
+export interface Claim {
+  add(bytes: number): void;
+  encode(text: string): Buffer;
+}
+
 const stepBytes = 128 * 1024;
 /** The cost of handling an item, whatever its size. */
 const itemBytes = 256;
@@ -28,15 +37,22 @@ export function finish<T>(steps: Steps<T>): T {
   }
 }
 
-/** Converts text to UTF-8, and returns about one buffer per step. Pass a generator to produce the text in steps too. */
-export function* encodeText(pieces: Iterable<string>): Steps<Buffer[]> {
+/**
+ * Converts text to UTF-8, and returns about one buffer per step. Pass a generator to produce the text in steps too.
+ * @param claim provides each step's buffer, and may throw to stop
+ */
+export function* encodeText(pieces: Iterable<Piece>, claim?: Claim): Steps<Buffer[]> {
   const meter = new StepMeter();
   const parts: Buffer[] = [];
   let text = '';
   for (const piece of pieces) {
+    if (piece === undefined) {
+      yield;
+      continue;
+    }
     text += piece;
     if (!meter.add(piece.length)) continue;
-    parts.push(Buffer.from(text));
+    parts.push(claim?.encode(text) ?? Buffer.from(text));
     text = '';
     yield;
   }
@@ -45,8 +61,10 @@ export function* encodeText(pieces: Iterable<string>): Steps<Buffer[]> {
 }
 
 /** Like encodeText, but returns one buffer. */
-export function* encodeWhole(pieces: Iterable<string>): Steps<Buffer> {
-  return yield* concat(yield* encodeText(pieces));
+export function* encodeWhole(pieces: Iterable<string>, claim?: Claim): Steps<Buffer> {
+  const parts = yield* encodeText(pieces, claim);
+  if (parts.length > 1) for (const { length } of parts) claim?.add(length);
+  return yield* concat(parts);
 }
 
 /** Like Buffer.concat. */

@@ -69,13 +69,14 @@ export interface MemoryFacts {
   readonly hostBytes: number;
   /** How many members share it. Defaults to 1. */
   readonly members?: number;
-  /** See `heapLimit()`. */
+  /** See `plannedHeap()`. */
   readonly heapBytes: number;
   /** The operator's settings, which are kept as they are, and do not change the other budgets. */
   readonly configured?: { readonly [Name in BudgetName | 'quotaBytes']?: number | undefined };
 }
 
 export interface MemoryPlan {
+  readonly hostBytes: number;
   /** This member's share of the host. */
   readonly memoryBytes: number;
   /** True if the host is large enough that no budget is scaled down. */
@@ -104,6 +105,7 @@ export function planMemory({ hostBytes, members = 1, heapBytes, configured = {} 
     isFullSize ? rule.full : Math.min(scaled(rule), roundDown((rule.maxShare ?? 1) * memoryBytes)),
   );
   return {
+    hostBytes,
     memoryBytes,
     isFullSize,
     normal,

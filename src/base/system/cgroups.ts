@@ -1,9 +1,26 @@
 /** Finds the directories of a process's cgroups, in v1 or v2. */
+import { readFileSync } from 'node:fs';
 import path from 'node:path';
 
 export interface Cgroup {
   readonly directory: string;
   readonly version: 1 | 2;
+}
+
+/** Returns undefined for a file that cannot be read. */
+export type ReadFile = (file: string) => string | undefined;
+
+export function readIfPresent(file: string): string | undefined {
+  try {
+    return readFileSync(file, 'utf8');
+  } catch {
+    return undefined;
+  }
+}
+
+/** Like cgroupsOf, for this process. */
+export function ownCgroups(controller: string, read: ReadFile): Cgroup[] {
+  return cgroupsOf(controller, read('/proc/self/cgroup') ?? '', read('/proc/self/mountinfo') ?? '');
 }
 
 /**

@@ -1,6 +1,5 @@
 /** Reads this process's CPU usage from the operating system. Only Linux reports waits and quotas. */
-import { readFileSync } from 'node:fs';
-import { type Cgroup, cgroupsOf } from './cgroups.js';
+import { type Cgroup, ownCgroups, type ReadFile, readIfPresent } from './cgroups.js';
 import { platform } from './platform.js';
 
 /** A cgroup's CPU quota, and its counters of scheduling periods. */
@@ -22,16 +21,13 @@ export interface Cpu {
   readonly timerSlackMs: number;
 }
 
-/** Returns undefined for a file that cannot be read. */
-type ReadFile = (file: string) => string | undefined;
-
 export class SystemCpu implements Cpu {
   readonly timerSlackMs = platform.timerSlackMs;
   private readonly cgroups: readonly Cgroup[];
 
   /** The files are in memory, so reading them never waits for a disk. */
   constructor(private readonly read: ReadFile = readIfPresent) {
-    this.cgroups = cgroupsOf('cpu', read('/proc/self/cgroup') ?? '', read('/proc/self/mountinfo') ?? '');
+    this.cgroups = ownCgroups('cpu', read);
   }
 
   usedMs(): number {
@@ -64,13 +60,5 @@ export class SystemCpu implements Cpu {
     }
     const quotaUs = Number(this.read(`${directory}/cpu.cfs_quota_us`));
     return quotaUs > 0 ? quotaUs / Number(this.read(`${directory}/cpu.cfs_period_us`)) : quotaUs;
-  }
-}
-
-function readIfPresent(file: string): string | undefined {
-  try {
-    return readFileSync(file, 'utf8');
-  } catch {
-    return undefined;
   }
 }

@@ -1,6 +1,7 @@
 /** Derives a member's heap size and data quota from the available memory. */
 import { totalmem } from 'node:os';
 import { getHeapStatistics } from 'node:v8';
+import { ownCgroups, readIfPresent } from './cgroups.js';
 
 const MiB = 1024 * 1024;
 
@@ -11,6 +12,8 @@ export const fullSizeMemoryBytes = 1_792 * MiB;
 const heapShare = 0.6;
 /** The minimum heap size that a member needs to start. */
 const minHeapBytes = 128 * MiB;
+/** V8's default heap is half of the memory that Node sees, but no less than this. */
+const minDefaultHeapBytes = 256 * MiB;
 
 /** The part of `heapLimit()` that stands for the young generation, which holds no long-lived data. */
 const youngGenerationBytes = 48 * MiB;
@@ -43,9 +46,25 @@ export const memberGcFlags = [
 /**
  * Returns the bytes of memory available to this process: the host's total, or its container's limit (cgroup v1 and v2).
  */
-export function availableMemory(total = totalmem(), constrained = process.constrainedMemory()): number {
+export function availableMemory(total = totalmem(), constrained = cgroupMemoryLimit()): number {
   // A constraint of 0, or one larger than physical memory, means that there is no limit.
   return constrained > 0 && constrained < total ? constrained : total;
+}
+
+/**
+ * Returns the smallest memory limit of this process's cgroup and its ancestors, or Infinity. Node's own figure is only a
+ * fallback. It ignores the ancestors, and takes two other things for a limit: the soft limit of v1, which is a
+ * reservation, and in later versions `ulimit -v` and `-d`, which count address space.
+ */
+export function cgroupMemoryLimit(read = readIfPresent): number {
+  const values = ownCgroups('memory', read).flatMap(({ directory, version }, depth) => {
+    if (version === 2) return [read(`${directory}/memory.max`), read(`${directory}/memory.high`)];
+    // This also covers the ancestors that a container cannot see, such as its ECS task.
+    const stat = depth === 0 ? read(`${directory}/memory.stat`) : undefined;
+    return [read(`${directory}/memory.limit_in_bytes`), /^hierarchical_memory_limit (\d+)$/m.exec(stat ?? '')?.[1]];
+  });
+  if (values.length === 0) return process.constrainedMemory() || Number.POSITIVE_INFINITY;
+  return Math.min(...values.map(Number).filter((bytes) => bytes > 0));
 }
 
 /** Returns the heap size per member, in bytes, when this many members share the memory. */
@@ -53,14 +72,14 @@ export function heapPerMember(members: number, memory = availableMemory()): numb
   return Math.max(minHeapBytes, Math.floor((memory * heapShare) / members / MiB) * MiB);
 }
 
+const heapFlag = /(?:^|[\s"])--max[-_](?:old[-_]space|heap)[-_]size/;
+
 /**
  * Adds a heap size flag to the Node.js options, unless the options or the environment already set one. V8 accepts flags
  * with either dashes or underscores.
  */
 export function withHeap(options: readonly string[], heapBytes: number, environment: string): readonly string[] {
-  const isSpecified = [...options, environment].some((option) =>
-    /(?:^|[\s"])--max[-_](?:old[-_]space|heap)[-_]size/.test(option),
-  );
+  const isSpecified = [...options, environment].some((option) => heapFlag.test(option));
   return isSpecified ? options : [...options, `--max-old-space-size=${heapBytes / MiB}`];
 }
 
@@ -84,11 +103,22 @@ function thisRuntime(): Runtime {
 }
 
 /**
- * Returns the heap limit from which all memory budgets derive. V8's own figure includes a young generation of up to
- * 192 MiB, depending on the Node.js version, so it can be more than twice the space for long-lived data.
+ * Returns the heap limit, on the same scale for every Node.js version. V8's own figure includes a young generation of up
+ * to 192 MiB, so it can be more than twice the space for long-lived data.
  */
 export function heapLimit(runtime = thisRuntime()): number {
   return heapLimitFor(Math.min(runtime.limit, oldGenerationOf(runtime)));
+}
+
+/**
+ * Returns the part of `heapLimit()` that a member may plan to fill. That is all of it, unless Node has chosen a default
+ * for more memory than there is, as it does if the limit is on a parent cgroup.
+ */
+export function plannedHeap(runtime = thisRuntime()): number {
+  const fitting = heapPerMember(1, runtime.memory);
+  const isOversized =
+    !heapFlag.test(runtime.options) && oldGenerationOf(runtime) > Math.max(fitting, minDefaultHeapBytes);
+  return isOversized ? heapLimitFor(fitting) : heapLimit(runtime);
 }
 
 /** Returns the `heapLimit()` of a process that is started with this --max-old-space-size, in bytes. */

@@ -16,11 +16,12 @@ export interface MemoryBudget {
 /**
  * @param configured the quota from the settings
  * @param heapBytes the V8 heap limit
+ * @param plannedBytes the part of it from which the default quota derives
  * @throws FatalError SETTINGS if the quota does not fit in the heap
  */
-export function holdingOf(configured: number | undefined, heapBytes: number): MemoryBudget {
+export function holdingOf(configured: number | undefined, heapBytes: number, plannedBytes = heapBytes): MemoryBudget {
   const maxBytes = maxStartupDataOf(heapBytes);
-  if (configured === undefined) return { quotaBytes: quotaOf(heapBytes), maxBytes };
+  if (configured === undefined) return { quotaBytes: quotaOf(plannedBytes), maxBytes };
   if (configured <= maxBytes) return { quotaBytes: configured, maxBytes };
   throw new FatalError(
     `the quota is ${mebibytes(configured)}, but the V8 heap of ${mebibytes(heapBytes)} can hold only ${mebibytes(maxBytes)} of data: lower the quota, or give the member enough memory and start it with NODE_OPTIONS=--max-old-space-size=${heapMiBFor(configured)}`,

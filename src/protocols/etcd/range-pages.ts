@@ -1,5 +1,6 @@
 /** Reads large ranges page by page, so that other work can run in between. */
 import { present } from '../../base/assert.js';
+import type { Claim } from '../../base/async/steps.js';
 import { QuorateError } from '../../base/errors.js';
 import type { Key, Revision } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
@@ -23,37 +24,38 @@ export const attempts = 3;
  * That callback returns a step function, which is called until it returns true.
  */
 export function readRange(
-  call: Pick<UnaryCall<object>, 'inTurns' | 'reserveResponse'>,
+  call: Pick<UnaryCall<object>, 'inTurns' | 'reserveResponse' | 'claim'>,
   machine: StateMachine,
   query: RangeQuery,
   respond: (result: RangeResult, revision: Revision) => Step,
 ): void {
-  let pages = pagesOf(query, machine.revision);
+  let pages = pagesOf(query, machine.revision, call.claim);
   let left = attempts;
   let step: Step | undefined;
+  const readPage = (current: StateMachine): boolean => {
+    const isLast = pages.next(current);
+    checkResponseSize(pages.bytes, processMemory.budget('etcdResponseBytes'), 'limit');
+    call.reserveResponse(pages.bytes);
+    return isLast;
+  };
   call.inTurns((current) => {
     if (step) return step();
     try {
-      const last = pages.next(current);
-      checkResponseSize(pages.bytes, processMemory.budget('etcdResponseBytes'), 'limit');
-      call.reserveResponse(pages.bytes);
-      if (!last) return false;
-      step = respond(pages.result, pages.current);
+      if (!readPage(current)) return false;
     } catch (thrown) {
       if (!(thrown instanceof QuorateError) || thrown.reason !== 'REVISION_COMPACTED' || query.revision !== 0)
         throw thrown;
-      if (left-- > 0) {
-        pages = pagesOf(query, current.revision);
-        return false;
-      }
-      step = respond(current.range(query), current.revision);
+      pages = pagesOf(query, current.revision, call.claim);
+      if (left-- > 0) return false;
+      while (!readPage(current));
     }
+    step = respond(pages.result, pages.current);
     return step();
   });
 }
 
-export function pagesOf(query: RangeQuery, current: Revision): Pages {
-  return isPlain(query) ? new PlainPages(query, current) : new SortedPages(query, current);
+export function pagesOf(query: RangeQuery, current: Revision, claim: Pick<Claim, 'add'>): Pages {
+  return isPlain(query) ? new PlainPages(query, current) : new SortedPages(query, current, claim);
 }
 
 /** A paginated read of one revision. */
@@ -138,11 +140,13 @@ class SortedPages implements Pages {
   private readonly scan: PlainPages;
   private items: KeyVersion[] = [];
   private more = false;
+  private claimedBytes = 0;
   private arranged: KeyVersion[] | undefined;
 
   constructor(
     private readonly query: RangeQuery,
     readonly current: Revision,
+    private readonly claim: Pick<Claim, 'add'>,
   ) {
     this.scan = new PlainPages(beforeArranging(query), current);
   }
@@ -156,10 +160,14 @@ class SortedPages implements Pages {
     const { query, scan } = this;
     if (!this.arranged) {
       if (!scan.next(machine)) {
+        // Sorting by value holds the values, whether or not the response has them.
+        this.claimScanned();
         // Discard the items beyond the limit. Waiting until at least half can go keeps the cost of sorting low for any
         // limit.
-        if (query.limit > 0 && scan.items.length > 2 * query.limit)
+        if (query.limit > 0 && scan.items.length > 2 * query.limit) {
           scan.items = this.arrange({ ...query, keysOnly: false });
+          scan.bytes = scan.items.reduce((sum, item) => sum + sizeOf(item), 0);
+        }
         return false;
       }
       this.arranged = this.arrange(query);
@@ -174,6 +182,13 @@ class SortedPages implements Pages {
       this.bytes += sizeOf(item);
     }
     return items.length === arranged.length;
+  }
+
+  private claimScanned(): void {
+    const { bytes } = this.scan;
+    if (bytes <= this.claimedBytes) return;
+    this.claim.add(bytes - this.claimedBytes);
+    this.claimedBytes = bytes;
   }
 
   /** Applies a query's filters, sort order and limit to the items found so far. */

@@ -19,7 +19,7 @@ import { attempts, pagesOf } from './range-pages.js';
 /** The work of visiting a key, which a range may only count. */
 const keyCostBytes = 32;
 
-type Reader = Pick<UnaryCall<object>, 'machine' | 'reserveResponse'>;
+type Reader = Pick<UnaryCall<object>, 'machine' | 'reserveResponse' | 'claim'>;
 
 /** Returns the result with the revision that it was read at. Starts over if that revision is compacted meanwhile. */
 export function* readTxn(call: Reader, txn: TxnCommand): Steps<readonly [TxnResult, Revision]> {
@@ -72,7 +72,7 @@ class RangeFiller {
 
   private *read(query: RangeQuery): Steps<RangeResult> {
     const { call, revision } = this;
-    const pages = pagesOf(query.revision > 0 ? query : { ...query, revision }, revision);
+    const pages = pagesOf(query.revision > 0 ? query : { ...query, revision }, revision, call.claim);
     for (;;) {
       const isLast = pages.next(call.machine);
       checkResponseSize(this.bytes + pages.bytes, processMemory.budget('etcdResponseBytes'), 'limit');

@@ -9,6 +9,7 @@ import { Serial } from '../../base/async/serial.js';
 import { SharedWork } from '../../base/async/shared-work.js';
 import { asBuffer } from '../../base/bytes.js';
 import { RecentMap } from '../../base/collections/recent-map.js';
+import { ResponseClaim } from '../../base/memory/process-memory.js';
 import { owned } from '../../core/machine/kv/values.js';
 import { need } from '../../core/model/grant.js';
 import type { Permissions } from '../../core/model/permissions.js';
@@ -71,16 +72,23 @@ export class Lists {
 
   private async refresh(cache: CacheEntry, query: ListQuery): Promise<HttpResponse> {
     const { generation } = this.directory;
-    if (cache.cached?.generation !== generation) cache.cached = { generation, response: await this.make(query) };
-    return cache.cached.response;
+    if (cache.cached?.generation === generation) return cache.cached.response;
+    const claim = new ResponseClaim();
+    const response = await this.make(query, claim).finally(() => claim.release());
+    cache.cached = { generation, response };
+    return response;
   }
 
-  private async make(query: ListQuery): Promise<HttpResponse> {
+  private async make(query: ListQuery, claim: ResponseClaim): Promise<HttpResponse> {
     const { kind, format } = query;
     const isWanted = (listing: Listing) => matches(listing, query) && mayRead(query.permissions, listing);
     const listed = this.directory.all.filter(isWanted);
     const version = kind === 'delta' ? this.version() : 1;
-    const applications = await this.write(kind === 'delta' ? this.directory.delta.filter(isWanted) : listed, format);
+    const applications = await this.write(
+      kind === 'delta' ? this.directory.delta.filter(isWanted) : listed,
+      format,
+      claim,
+    );
     if (kind !== 'app')
       return encoded(
         format.document('applications', format.applications(version, hashOf(listed), applications)),
@@ -91,10 +99,11 @@ export class Lists {
   }
 
   /** Encodes instances grouped by application, in the same order on every member. */
-  private async write(listings: Listing[], format: Format): Promise<Buffer[]> {
+  private async write(listings: Listing[], format: Format, claim: ResponseClaim): Promise<Buffer[]> {
     const texts = format === json ? this.texts.json : this.texts.xml;
     const apps = new Map<string, Buffer[]>();
     let written = 0;
+    let bytes = 0;
     for (const listing of listings.sort((a, b) => (a.key < b.key ? -1 : 1))) {
       let text = texts.get(listing);
       if (text === undefined) {
@@ -105,9 +114,12 @@ export class Lists {
         texts.set(listing, text);
         if (++written % instancesPerTurn === 0) await nextTurn();
       }
+      bytes += text.length;
       const { app } = listing.details;
       if (!apps.get(app)?.push(text)) apps.set(app, [text]);
     }
+    // The applications and the list each copy the texts.
+    claim.add(2 * bytes);
     return [...apps].map(([name, instances]) => format.application(name, instances));
   }
 }

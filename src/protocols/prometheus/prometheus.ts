@@ -59,7 +59,7 @@ function onTargets(call: HttpCall): void {
       const group = groupOf(instance, wanted);
       return group && JSON.stringify(group);
     };
-    call.inSteps(encodeText(jsonList(versionsIn(pages, call), toJson)), (body) =>
+    call.inSteps(encodeText(jsonList(versionsIn(pages, call), toJson), call.claim), (body) =>
       call.reply({ status: 200, headers: { 'content-type': 'application/json' }, body }),
     );
   });

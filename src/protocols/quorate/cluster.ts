@@ -155,8 +155,8 @@ function hostStatus(replica: Replica, credentials: Credentials | undefined): Sta
   };
 }
 
-function memoryStatus({ usedBytes, limitBytes, recentRejections }: MemoryReport): MemberMemoryIn {
-  return { unreclaimableBytes: usedBytes ?? 0, limitBytes, recentRejections };
+function memoryStatus({ usedBytes, limitBytes, startupLimitBytes, recentRejections }: MemoryReport): MemberMemoryIn {
+  return { unreclaimableBytes: usedBytes ?? 0, limitBytes, startupLimitBytes, recentRejections };
 }
 
 interface StateHash {

@@ -1,8 +1,9 @@
 import { AssertionFailure } from '../../base/assert.js';
-import type { Steps } from '../../base/async/steps.js';
+import type { Claim, Steps } from '../../base/async/steps.js';
 import { type Reservation, smallBufferBytes } from '../../base/collections/buffer-budget.js';
 import { isDenial, QuorateError } from '../../base/errors.js';
 import { ANONYMOUS, type Revision } from '../../base/ids.js';
+import { ResponseClaim } from '../../base/memory/process-memory.js';
 import { responseBuffersFull } from '../../base/quotas/limit-errors.js';
 import { type Command, levelOfCommand } from '../../core/machine/commands/all.js';
 import { forDisplay } from '../../core/machine/failure.js';
@@ -46,6 +47,7 @@ export abstract class Call<Res> extends Access implements OpenCall, CloseListene
   private isRetained = false;
   private hasWritten = false;
   private responseReservation: Reservation | undefined;
+  private responseClaim: ResponseClaim | undefined;
 
   /**
    * Sends the response, and must call finish() once nothing else can throw. An exception becomes the error response.
@@ -200,8 +202,10 @@ export abstract class Call<Res> extends Access implements OpenCall, CloseListene
   inSteps<T>(steps: Steps<T>, done: (result: T) => void): void {
     this.inTurns(() => {
       const step = steps.next();
-      if (step.done) done(step.value);
-      return step.done === true;
+      if (!step.done) return false;
+      this.responseClaim?.release();
+      done(step.value);
+      return true;
     });
   }
 
@@ -250,6 +254,13 @@ export abstract class Call<Res> extends Access implements OpenCall, CloseListene
       throw this.responseBudgetError();
   }
 
+  /** Accounts for the parts of an unpaged response, until `inSteps` completes or the request ends. */
+  get claim(): Claim {
+    if (this.finished) return { add() {}, encode: (text) => Buffer.from(text) };
+    this.responseClaim ??= new ResponseClaim();
+    return this.responseClaim;
+  }
+
   private responseBudgetError(): QuorateError {
     const error = responseBuffersFull(this.calls.budgets.responses.maxBytes);
     if (!this.hasWritten) return error;
@@ -288,6 +299,7 @@ export abstract class Call<Res> extends Access implements OpenCall, CloseListene
     this.finished = true;
     this.releaseAll();
     this.responseReservation?.release();
+    this.responseClaim?.release();
     if (this.waiting) this.calls.open.delete(this);
   }
 

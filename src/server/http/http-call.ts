@@ -11,7 +11,7 @@ import { retryAfterOf } from './http-status.js';
 import { HttpTransport } from './http-transport.js';
 import { offHeap } from './responses.js';
 import type { PathParams } from './routes.js';
-import { chargeResponse, isCharged } from './unread-responses.js';
+import { chargeResponse, isCharged, writeParts } from './unread-responses.js';
 
 export interface HttpResponse {
   readonly status: number;
@@ -79,15 +79,12 @@ export class HttpCall extends Call<HttpResponse> {
     this.finish();
     const { response } = this;
     if (response.headersSent || response.destroyed) return;
-    chargeResponse(responses, response, length, shared);
+    const charge = chargeResponse(responses, response, length, shared);
     response.writeHead(status, headersOf(status, headers, length));
     // A single end() call sends the headers and the body together.
     if (typeof body === 'string') response.end(offHeap(body));
     else if (body instanceof Uint8Array) response.end(body);
-    else {
-      for (const part of body) response.write(part);
-      response.end();
-    }
+    else writeParts(response, body, charge);
     this.onSent?.(status);
   }
 
@@ -104,7 +101,7 @@ export class HttpCall extends Call<HttpResponse> {
   }
 }
 
-function lengthOf(body: NonNullable<HttpResponse['body']>): number {
+export function lengthOf(body: NonNullable<HttpResponse['body']>): number {
   if (typeof body === 'string' || body instanceof Uint8Array) return Buffer.byteLength(body);
   return body.reduce((sum, part) => sum + part.length, 0);
 }

@@ -5,12 +5,14 @@ import path from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import {
   availableMemory,
+  cgroupMemoryLimit,
   heapLimit,
   heapLimitFor,
   heapMiBFor,
   heapPerMember,
   maxStartupDataOf,
   memberGcFlags,
+  plannedHeap,
   quotaOf,
   withHeap,
 } from '../../../src/base/system/memory.js';
@@ -25,6 +27,44 @@ test.each([
   ['the host memory if the limit exceeds it, as for an unlimited cgroup v1', 2 ** 64 - 4096, 16 * GiB],
 ])('available memory is %s', (_what, constrained, there) => {
   expect(availableMemory(16 * GiB, constrained)).toBe(there);
+});
+
+const v1 = { self: '4:memory:/slice/unit', mount: '1 0 0:1 / /cg rw - cgroup cgroup rw,memory' };
+const v2 = { self: '0::/slice/unit', mount: '1 0 0:1 / /cg rw - cgroup2 cgroup2 rw' };
+
+test.each([
+  ['that of a parent', v2, { 'slice/unit/memory.max': 'max', 'slice/memory.max': 256 }, 256],
+  ['the smallest', v2, { 'slice/unit/memory.max': 256, 'slice/memory.max': 512 }, 256],
+  ['memory.high', v2, { 'slice/unit/memory.max': 512, 'slice/memory.high': 256 }, 256],
+  ['none', v2, { 'slice/unit/memory.max': 'max', 'slice/unit/memory.low': 256 }, Infinity],
+  [
+    'that of a parent in v1',
+    v1,
+    { 'slice/unit/memory.limit_in_bytes': 2 ** 63, 'slice/memory.limit_in_bytes': 256 },
+    256,
+  ],
+  ['that of a hidden parent in v1', v1, { 'slice/unit/memory.stat': 'rss 1\nhierarchical_memory_limit 256' }, 256],
+  [
+    'not a reservation',
+    v1,
+    { 'slice/unit/memory.limit_in_bytes': 512, 'slice/unit/memory.soft_limit_in_bytes': 64 },
+    512,
+  ],
+])("a cgroup's memory limit is %s", (_what, { self, mount }, values, limit) => {
+  const files = new Map(Object.entries(values).map(([name, value]) => [`/cg/${name}`, `${value}\n`]));
+  files.set('/proc/self/cgroup', `${self}\n`).set('/proc/self/mountinfo', `${mount}\n`);
+  expect(cgroupMemoryLimit((file) => files.get(file))).toBe(limit);
+});
+
+test.each([
+  ["a default for the whole host's memory", '', 4144, 512, 307],
+  ["a default for the container's memory", '', 259, 256, 211],
+  ['a default on a large host', '', 4144, 16_384, 4096],
+  ["the operator's choice", '--max-old-space-size=4096', 4144, 512, 4096],
+])('the planned heap, given %s', (_what, options, limit, memory, old) => {
+  expect(plannedHeap({ limit: limit * MiB, options, nodeMajor: 20, memory: memory * MiB })).toBe(
+    heapLimitFor(old * MiB),
+  );
 });
 
 test('members started together share the memory', () => {

@@ -56,10 +56,15 @@ function read(
   const inTurns = (step: (machine: StateMachine) => boolean): void => {
     for (seen.pages = 1; !step(replica.machine); seen.pages++) between();
   };
-  readRange({ inTurns, reserveResponse() {} }, replica.machine, query, (result, at) => {
-    Object.assign(seen, { result, at });
-    return () => true;
-  });
+  readRange(
+    { inTurns, reserveResponse() {}, claim: { add() {}, encode: (text) => Buffer.from(text) } },
+    replica.machine,
+    query,
+    (result, at) => {
+      Object.assign(seen, { result, at });
+      return () => true;
+    },
+  );
   return seen;
 }
 

@@ -78,7 +78,14 @@ test('docs/reference/metrics.md lists exactly the metrics that a member exports'
     xds: { address: xds, bound: xds, advertised: undefined, tls: undefined },
     etcd: { timesCalls: true },
     snapshots: { everyMs: 1_000, saved: 0, failed: 0, lastAtMs: 0, lastBytes: 0 },
-    memory: () => ({ limitBytes: 2, usedBytes: 1, rejections: 0, recentRejections: 0, collections: 0 }),
+    memory: () => ({
+      limitBytes: 2,
+      startupLimitBytes: 2,
+      usedBytes: 1,
+      rejections: 0,
+      recentRejections: 0,
+      collections: 0,
+    }),
   });
   const { text } = await read();
   expect([...text.matchAll(/^# TYPE (?!etcd_)(\S+)/gm)].map(([, name]) => name).sort()).toEqual(named.sort());

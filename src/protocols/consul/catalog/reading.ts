@@ -122,7 +122,7 @@ function encodeResult(
   pieces: Iterable<string>,
   found: (result: QueryResult) => void,
 ): void {
-  request.call.inSteps(encodeJson(pieces, request.has('pretty')), (body) => found({ index, body, isJson: true }));
+  request.call.inSteps(encodeJson(request, pieces), (body) => found({ index, body, isJson: true }));
 }
 
 function toList({ namespace }: ConsulRequest): RequiredPermission {

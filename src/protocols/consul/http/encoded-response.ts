@@ -68,7 +68,11 @@ function encoded(found: QueryResult, { isPretty, consistency }: ResponseFormat, 
 }
 
 function fingerprintOf({ status = 200, body }: QueryResult): Fingerprint {
-  if (body.length >= minHashedLength)
-    return { text: `${status}#${createHash('sha256').update(body).digest('base64')}` };
-  return { text: `${status}=${typeof body === 'string' ? body : asBuffer(body).toString('latin1')}` };
+  if (typeof body === 'string' && body.length < minHashedLength) return { text: `${status}=${body}` };
+  if (body instanceof Uint8Array && body.length < minHashedLength)
+    return { text: `${status}=${asBuffer(body).toString('latin1')}` };
+  const parts = typeof body === 'string' || body instanceof Uint8Array ? [body] : body;
+  const hash = createHash('sha256');
+  for (const part of parts) hash.update(part);
+  return { text: `${status}#${hash.digest('base64')}` };
 }

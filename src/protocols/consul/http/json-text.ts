@@ -1,15 +1,23 @@
-import { encodeWhole, type Steps } from '../../../base/async/steps.js';
+import { type Claim, concat, encodeText, type Piece, type Steps } from '../../../base/async/steps.js';
+import { smallBufferBytes } from '../../../base/collections/buffer-budget.js';
+import { lengthOf } from '../../../server/http/http-call.js';
 
 const indent = '    ';
 
-/** Encodes the pieces of a large response (see base/json/json-pieces.ts). */
-export function encodeJson(pieces: Iterable<string>, isPretty: boolean): Steps<Buffer> {
-  return encodeWhole(isPretty ? indentedPieces(pieces) : pieces);
+interface Request {
+  readonly call: { readonly claim: Claim };
+  has(parameter: 'pretty'): boolean;
 }
 
-function* indentedPieces(pieces: Iterable<string>): Generator<string> {
+/** Encodes the pieces of a large response (see base/json/json-pieces.ts). It stays in parts, because joining would copy it. */
+export function* encodeJson(request: Request, pieces: Iterable<Piece>): Steps<Buffer | Buffer[]> {
+  const parts = yield* encodeText(request.has('pretty') ? indentedPieces(pieces) : pieces, request.call.claim);
+  return lengthOf(parts) > smallBufferBytes ? parts : yield* concat(parts);
+}
+
+function* indentedPieces(pieces: Iterable<Piece>): Generator<Piece> {
   const nesting = { depth: 0 };
-  for (const piece of pieces) yield indented(piece, nesting);
+  for (const piece of pieces) yield piece && indented(piece, nesting);
 }
 
 /**

@@ -101,10 +101,10 @@ export class Items {
     return version && assembled(this.txn.machine, version, (other) => this.txn.get(other));
   }
 
-  /** Returns all entries under a prefix, sorted by key. */
-  list(prefix: string): readonly Item[] {
+  /** Yields all entries under a prefix, sorted by key. Their values are read one at a time. */
+  *list(prefix: string): Generator<Item> {
     const { machine } = this.txn;
-    const everything = { revision: machine.revision, limit: 0, keysOnly: false };
+    const everything = { revision: machine.revision, limit: 0, keysOnly: true };
     const keys = new Set<Key>();
     for (const range of keysBelow(prefix)) {
       this.txn.unchanged(range);
@@ -114,7 +114,10 @@ export class Items {
     // Add the keys written by this txn, which are not in the state machine yet.
     const start = prefix === '' ? '' : keyNamed(prefix);
     for (const key of this.changed.keys()) if (key.startsWith(start)) keys.add(key);
-    return [...keys].sort().flatMap((key) => this.get(key) ?? []);
+    for (const key of [...keys].sort()) {
+      const item = this.get(key);
+      if (item) yield item;
+    }
   }
 
   /** @param change the fields to update */

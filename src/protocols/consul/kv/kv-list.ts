@@ -1,5 +1,6 @@
 /** `GET /v1/kv/PREFIX` with `?recurse` or `?keys`: lists the raw keys and the mounted documents under a prefix. */
-import { type Key, keyOfText, NO_LEASE } from '../../../base/ids.js';
+import type { Piece } from '../../../base/async/steps.js';
+import { type Key, keyOfText, NO_LEASE, type Revision } from '../../../base/ids.js';
 import { namesBelow, need, type RequiredPermission } from '../../../core/model/grant.js';
 import type { ReadFilter } from '../../../core/model/read-filter.js';
 import type { KeyRange } from '../../../replica/watch/types.js';
@@ -17,13 +18,13 @@ import { mountAt, mountsUnder } from './mounts.js';
 export type ListFormat = {
   /** The response if there are no entries. */
   readonly empty: Pick<QueryResult, 'body' | 'status'>;
-  bodyOf(entries: readonly string[]): Iterable<string>;
 } & (
-  | { readonly hasValues: true; entryOf(item: Item): string }
-  | { readonly hasValues: false; entryOf(item: Pick<Item, 'key'>): string }
+  | { readonly hasValues: true; jsonOf(item: Item): string }
+  // Keys with the same JSON are listed once.
+  | { readonly hasValues: false; jsonOf(item: Pick<Item, 'key'>): string }
 );
 
-const page = { keysOnly: false, pageKeys: 100, pageBytes: 128 * 1024 };
+const page = { pageKeys: 100, pageBytes: 128 * 1024 };
 
 export function serveList(request: ConsulRequest, format: ListFormat): void {
   const { call, name } = request;
@@ -34,32 +35,61 @@ export function serveList(request: ConsulRequest, format: ListFormat): void {
 
   function* list(readable: ReadFilter): Generator<void, QueryResult> {
     const { revision } = call;
-    const entries: { readonly key: Key; readonly text: string }[] = [];
     let index = indexOf(call.machine, ...rawRanges);
-    const pages = isInMount ? undefined : new KeyPages(keysBelow(name).map(spanOf), revision, page);
-    while (pages && !pages.done) {
-      for (const version of pages.next(call.machine)) {
-        const { key } = version;
-        if (mounts.some(({ prefix }) => key.startsWith(prefix)) || !readable.shows(need.keys('read', key))) continue;
-        const text = format.hasValues ? format.entryOf(itemOf(call.machine, version)) : format.entryOf(version);
-        entries.push({ key, text });
-      }
-      if (!pages.done) yield;
-    }
+    let documents: Item[] = [];
     for (const tree of trees) {
       if (!readable.shows(tree.permission)) continue;
       const mounted = yield* tree.steps(readable, revision);
-      for (const item of mounted.items) entries.push({ key: item.key, text: format.entryOf(item) });
+      documents = documents.concat(mounted.items);
       index = Math.max(index, mounted.index);
-      if (isInMount && entries.length === 0 && mounted.hasHistory && format.hasValues && request.has('index')) {
-        const folder = emptyFolder(name, index);
-        entries.push({ key: folder.key, text: format.entryOf(folder) });
+      if (isInMount && documents.length === 0 && mounted.hasHistory && format.hasValues && request.has('index'))
+        documents.push(emptyFolder(name, index));
+    }
+    const listed = new Set<string>();
+    let count = 0;
+    function* pieces(): Generator<Piece> {
+      for (const json of entries(readable, revision, documents)) {
+        if (json === undefined) yield;
+        else if (!listed.has(json)) {
+          if (!format.hasValues) listed.add(json);
+          yield `${count++ === 0 ? '[' : ','}${json}`;
+        }
+      }
+      yield ']';
+    }
+    const body = yield* encodeJson(request, pieces());
+    return count === 0 ? { index, ...format.empty } : { index, body, isJson: true };
+  }
+
+  /** Merges the raw keys with the documents, in key order. Each page is encoded before the next is read. */
+  function* entries(readable: ReadFilter, revision: Revision, documents: Item[]): Generator<Piece> {
+    documents.sort((a, b) => (a.key < b.key ? 1 : -1));
+    function* documentsBefore(key?: Key): Generator<string> {
+      for (let next = documents.at(-1); next && (key === undefined || next.key < key); next = documents.at(-1)) {
+        documents.pop();
+        yield format.jsonOf(next);
       }
     }
-    if (entries.length === 0) return { index, ...format.empty };
-    if (trees.length > 0) entries.sort((a, b) => (a.key < b.key ? -1 : 1));
-    const pieces = format.bodyOf(entries.map(({ text }) => text));
-    return { index, body: yield* encodeJson(pieces, request.has('pretty')), isJson: true };
+    const options = { ...page, keysOnly: !format.hasValues };
+    const pages = isInMount ? undefined : new KeyPages(keysBelow(name).map(spanOf), revision, options);
+    while (pages && !pages.done) {
+      const { machine } = call;
+      const shown = pages
+        .next(machine)
+        .filter(
+          ({ key }) => !mounts.some(({ prefix }) => key.startsWith(prefix)) && readable.shows(need.keys('read', key)),
+        )
+        .map((each) => ({
+          key: each.key,
+          json: format.hasValues ? format.jsonOf(itemOf(machine, each)) : format.jsonOf(each),
+        }));
+      for (const { key, json } of shown) {
+        if (documents.length > 0) yield* documentsBefore(key);
+        yield json;
+      }
+      if (!pages.done) yield;
+    }
+    yield* documentsBefore();
   }
 
   const query = filteredQuery(request, toListBelow(request, name), format.empty, (_machine, found, readable) =>

@@ -1,5 +1,4 @@
 import { type Key, keyBytes } from '../../../base/ids.js';
-import { jsonList } from '../../../base/json/json-pieces.js';
 import { current } from '../../../core/machine/kv/range-query.js';
 import type { StateMachine } from '../../../core/machine/state-machine.js';
 import { isUint64 } from '../../../core/model/consul-item.js';
@@ -62,12 +61,7 @@ function rawResult({ modifyIndex, value }: Item): QueryResult {
 }
 
 function onRecurse(request: ConsulRequest): void {
-  serveList(request, {
-    hasValues: true,
-    empty: notFound,
-    entryOf: itemJson,
-    bodyOf: (entries) => jsonList(entries, (entry) => entry),
-  });
+  serveList(request, { hasValues: true, empty: notFound, jsonOf: itemJson });
 }
 
 function onKeys(request: ConsulRequest): void {
@@ -76,12 +70,11 @@ function onKeys(request: ConsulRequest): void {
   serveList(request, {
     hasValues: false,
     empty: name === '' ? { body: '[]' } : notFound,
-    entryOf({ key }) {
+    jsonOf({ key }) {
       const text = keyBytes(key).toString();
       const end = separator === '' ? -1 : text.indexOf(separator, name.length);
-      return end < 0 ? text : text.slice(0, end + separator.length);
+      return JSON.stringify(end < 0 ? text : text.slice(0, end + separator.length));
     },
-    bodyOf: (entries) => jsonList(new Set(entries), (entry) => JSON.stringify(entry)),
   });
 }
 

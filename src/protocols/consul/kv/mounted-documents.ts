@@ -95,6 +95,7 @@ export class MountedDocuments {
       index = Math.max(index, modifyIndex);
       if (served.deleted || isSecret(served)) continue;
       if (readable && !readable.shows(need.document('read', namespace, key))) continue;
+      if (this.isTree) call.claim.add(served.value.length);
       const createIndex = Math.max(
         since,
         createdAt(call.machine, configKey(namespace, key), revision) ?? served.revision,

@@ -38,7 +38,7 @@ export interface QueryResult {
   readonly isHash?: true;
   /** A hash of the result, set by endpoints that block on `?hash=`. The response carries it in place of the index. */
   readonly contentHash?: string;
-  readonly body: string | Uint8Array;
+  readonly body: NonNullable<HttpResponse['body']>;
   /** A string is always JSON. This marks bytes as JSON that is already indented, if the request asked for that. */
   readonly isJson?: true;
   readonly status?: number;

@@ -3,7 +3,7 @@ import { processMemory } from '../../../base/memory/process-memory.js';
 import type { StateMachine } from '../../../core/machine/state-machine.js';
 import type { Permissions } from '../../../core/model/permissions.js';
 import type { Member } from '../../../server/call/access.js';
-import type { HttpCall } from '../../../server/http/http-call.js';
+import { type HttpCall, lengthOf } from '../../../server/http/http-call.js';
 import { EncodedResponse } from '../http/encoded-response.js';
 import type { Query } from './blocking.js';
 import { SharedWatches } from './shared-watches.js';
@@ -35,6 +35,8 @@ interface InFlightQuery {
 type Responses = Map<string, EncodedResponse | InFlightQuery>;
 
 const entryOverheadBytes = 1024;
+/** How long a response that exceeds the cache's limit by itself is kept. */
+const oversizedMs = 1_000;
 
 /**
  * Deduplicates blocking queries. One change often wakes many identical queries, so each response is computed once per
@@ -45,6 +47,7 @@ export class SharedResponses {
   private revision = 0 as Revision;
   private byPermissions = new WeakMap<Permissions, Responses>();
   private cachedBytes = 0;
+  private expiry: NodeJS.Timeout | undefined;
   private hasLeader: boolean | undefined;
 
   /**
@@ -64,8 +67,7 @@ export class SharedResponses {
   find(requester: Requester, machine: StateMachine): void {
     const { revision } = machine;
     if (revision !== this.revision) {
-      this.byPermissions = new WeakMap();
-      this.cachedBytes = 0;
+      this.clear();
       this.revision = revision;
     }
     let responses = this.byPermissions.get(requester.permissions);
@@ -100,15 +102,25 @@ export class SharedResponses {
 
   /**
    * Adds a response to the cache's size and evicts all other responses if the cache is over its limit. The new response
-   * is kept however large it is, because more blocking queries are about to need it.
+   * is kept for a moment however large it is, because more blocking queries are about to need it.
    */
   private account(permissions: Permissions, queryKey: string, response: EncodedResponse): void {
-    const bytes = queryKey.length + response.found.body.length + entryOverheadBytes;
+    const { body } = response.found;
+    const maxBytes = processMemory.budget('consulCacheBytes');
+    const bytes = queryKey.length + (typeof body === 'string' ? body.length : lengthOf(body)) + entryOverheadBytes;
     this.cachedBytes += bytes;
-    if (this.cachedBytes <= processMemory.budget('consulCacheBytes')) return;
-    this.byPermissions = new WeakMap([[permissions, new Map([[queryKey, response]])]]);
+    if (this.cachedBytes <= maxBytes) return;
+    this.clear();
+    this.byPermissions.set(permissions, new Map([[queryKey, response]]));
     this.cachedBytes = bytes;
+    if (bytes > maxBytes) this.expiry = setTimeout(this.clear, oversizedMs).unref();
   }
+
+  private readonly clear = (): void => {
+    clearTimeout(this.expiry);
+    this.byPermissions = new WeakMap();
+    this.cachedBytes = 0;
+  };
 
   /**
    * Detects an abandoned query, which never calls back if its request fails or its client disconnects. Polling on every

@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import type { Piece } from '../../../base/async/steps.js';
 import { NO_LEASE } from '../../../base/ids.js';
 import { denied } from '../../../core/machine/auth/errors.js';
 import { NOT_ALLOWED } from '../../../core/machine/commands/lease-keep-alive.js';
@@ -16,6 +17,7 @@ import { type RecordTxn, transact } from '../../../server/call/record-txn.js';
 import { KeyPages } from '../../../server/paging/key-pages.js';
 import { findCheck, nodeIn } from '../catalog/registrations.js';
 import { ServicePermissions } from '../catalog/service-permissions.js';
+import { encodeJson } from '../http/json-text.js';
 import type { ConsulRequest } from '../http/request.js';
 import { takeOverOwnNode } from '../import/import-takeover.js';
 import { sessionKey } from '../names.js';
@@ -190,20 +192,21 @@ function ofId(request: ConsulRequest): (session: SessionRecord) => boolean {
 
 function serveSessions(request: ConsulRequest, matches: (session: SessionRecord) => boolean): void {
   const query = filteredQuery(request, need.session, { body: '[]' }, (machine, found) => {
-    const sessions: string[] = [];
+    const { call } = request;
     const index = indexOf(machine, allSessions);
-    const page = { keysOnly: false, pageKeys: 100, pageBytes: 1 << 20 };
-    const pages = new KeyPages([allSessions], machine.revision, page);
-    request.call.inTurns((now) => {
-      for (const version of pages.next(now)) {
-        const session = parseSession(version);
-        if (matches(session)) sessions.push(sessionJson(session, version.createRevision));
+    const pages = new KeyPages([allSessions], machine.revision, { keysOnly: false, pageKeys: 100, pageBytes: 1 << 20 });
+    function* pieces(): Generator<Piece> {
+      let count = 0;
+      while (!pages.done) {
+        for (const version of pages.next(call.machine)) {
+          const session = parseSession(version);
+          if (matches(session)) yield `${count++ === 0 ? '[' : ','}${sessionJson(session, version.createRevision)}`;
+        }
+        if (!pages.done) yield;
       }
-      if (pages.done) {
-        found({ index, body: `[${sessions.join(',')}]` });
-      }
-      return pages.done;
-    });
+      yield count === 0 ? '[]' : ']';
+    }
+    call.inSteps(encodeJson(request, pieces()), (body) => found({ index, body, isJson: true }));
   });
   serveBlockingQuery(request, [allSessions], query);
 }

@@ -177,7 +177,7 @@ class Run {
       }
       case 'get-tree':
         return this.list(name).map((item) =>
-          resultIfReadable(this.counted(item), toRead(this.request, keyBytes(item.key).toString())),
+          resultIfReadable(item, toRead(this.request, keyBytes(item.key).toString())),
         );
       case 'check-index':
         checkIndex();
@@ -213,9 +213,11 @@ class Run {
 
   private list(prefix: string): readonly Item[] {
     const mounts = mountsUnder(this.request, prefix);
-    const raw = this.items.list(prefix).filter(({ key }) => !mounts.some((mount) => key.startsWith(mount.prefix)));
+    const raw: Item[] = [];
+    for (const item of this.items.list(prefix))
+      if (!mounts.some((mount) => item.key.startsWith(mount.prefix))) raw.push(this.counted(item));
     const mounted = mounts.flatMap((mount) => this.read(new MountedDocuments(this.request, mount, prefix, true)));
-    return [...raw, ...mounted].sort((a, b) => (a.key < b.key ? -1 : 1));
+    return [...raw, ...mounted.map((item) => this.counted(item))].sort((a, b) => (a.key < b.key ? -1 : 1));
   }
 
   private read(documents: MountedDocuments): readonly Item[] {

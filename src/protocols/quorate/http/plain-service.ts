@@ -80,7 +80,7 @@ function readList(call: HttpCall, namespace: string, service: string, onlyUsable
           'instances',
           jsonList(instances, (json) => json),
         );
-        call.inSteps(encodeText(pieces), (body) =>
+        call.inSteps(encodeText(pieces, call.claim), (body) =>
           found({ tag, headers: { 'content-type': 'application/json' }, body }),
         );
       },

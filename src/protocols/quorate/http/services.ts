@@ -43,7 +43,9 @@ export function serviceRoutes(index: ServiceIndex, runner: CheckRunner) {
         const describe = describerOf(service);
         // JSON.stringify returns undefined for an instance that has been removed meanwhile.
         const instances = jsonList(byId, (row) => JSON.stringify(describe(row, call.machine)));
-        call.inSteps(encodeWhole(jsonObject(known, 'instances', instances)), (body) => call.replyEncoded(body));
+        call.inSteps(encodeWhole(jsonObject(known, 'instances', instances), call.claim), (body) =>
+          call.replyEncoded(body),
+        );
       });
     }),
     'GET /services/{namespace}/{service}/settings': json((input, call) => {
