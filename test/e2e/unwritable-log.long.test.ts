@@ -93,4 +93,14 @@ describe.runIf(isSupported)('a program beside the cluster responds, and stops', 
     await responds(address);
     expect(await stop()).toBe(0);
   });
+
+  test('config sync, with a full disk', async () => {
+    const file = path.join(cluster.directory, 'live', 'a');
+    const stop = start(cluster, `config sync app ${path.dirname(file)}`, 'a full disk');
+    for (const value of ['1', '2', '3']) {
+      await cluster.client().config.put('app/a', value);
+      await until(`the file holds ${value}`, () => existsSync(file) && readFileSync(file, 'utf8') === value);
+    }
+    expect(await stop()).toBe(0);
+  });
 });

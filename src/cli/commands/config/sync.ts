@@ -67,6 +67,7 @@ async function syncFiles(from: DocumentName, to: string, options: Options, self:
   const settings = callSettings(self, terminal);
   const { format, endpoints, timeoutMs } = settings;
   const given = consumerOfCommand(self, terminal);
+  if (!options.once) terminal.treatOutputAsLog?.();
   const report = (event: SyncEvent, text: string) => {
     if (format) terminal.write(`${eventText(format, { event, text })}\n`);
     else if (event === 'synced') terminal.write(`${text}\n`);
