@@ -138,7 +138,7 @@ const tasks = {
       ['unshare', '--mount', ...vitest('test/disk')],
     ],
     scarcity: [
-      'Members in cgroups with little memory, a CPU quota or a slow fsync, under bursts of writes; --release VERSION, --only memory,cpu,fsync,memory-and-cpu,mapped-files (13 min; needs two idle cores, root and cgroups)',
+      'Members in cgroups with little memory, a CPU quota or a slow fsync, under bursts of writes, reads and watches; --release VERSION, --only memory,watchers,readers,parent-cgroup,cpu,fsync,memory-and-cpu,mapped-files (15 min; needs two idle cores, root and cgroups)',
       { needs: ['root', 'cgroups'], reads: ['deploy', ...adapters('consul', 'etcd')] },
       ts('test/scarcity/main.ts'),
     ],

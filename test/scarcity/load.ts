@@ -50,6 +50,14 @@ export class Load {
     await Promise.all(Array.from({ length: burst.count }, () => this.write(this.newWrite(burst), burst.member)));
   }
 
+  /** Returns the protocols in which a member does not accept a write of this size at the first attempt. */
+  async rejecting(member: string, bytes: number): Promise<ProtocolName[]> {
+    const rejecting: ProtocolName[] = [];
+    for (const protocol of ['documents', 'etcd', 'gateway', 'consul'] as const)
+      if (!(await this.write(this.newWrite({ protocol, bytes }), member))) rejecting.push(protocol);
+    return rejecting;
+  }
+
   /** Returns the keys of the acknowledged writes that do not read back. */
   async lost(): Promise<string[]> {
     const lost: string[] = [];
@@ -83,7 +91,7 @@ export class Load {
     return !setback;
   }
 
-  private at(member: string | undefined): Protocols {
+  at(member: string | undefined): Protocols {
     const { running } = this.site;
     const name = member !== undefined && running.includes(member) ? member : running[this.turns++ % running.length];
     return present(this.members.get(name ?? ''), 'a member is running');

@@ -1,4 +1,4 @@
-/** `npm run verify -- scarcity [--release VERSION] [--only memory,cpu,fsync,memory-and-cpu,mapped-files]` */
+/** `npm run verify -- scarcity [--release VERSION] [--only SCENARIO,…]` */
 import { once } from 'node:events';
 import { setTimeout as pause } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
@@ -7,6 +7,7 @@ import { mebibytes } from '../../src/base/bytes.js';
 import { errorMessage } from '../../src/base/thrown.js';
 import { releasedCommand } from '../compat/built-release.js';
 import { Load } from './load.js';
+import { expectRecovery } from './readers.js';
 import { expectNoLoss, scenarios } from './scenarios.js';
 import { Site } from './site.js';
 
@@ -43,6 +44,7 @@ async function passes(name: string): Promise<boolean> {
   const steps = async (): Promise<void> => {
     await site.start();
     await run(scene);
+    await expectRecovery(scene);
     await expectNoLoss(scene);
   };
   try {

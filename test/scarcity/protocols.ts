@@ -33,6 +33,9 @@ function setbackOf(error: unknown): Setback {
   throw error instanceof QuorateError ? error : new Error(`a write failed with ${JSON.stringify(error)}`);
 }
 
+/** Returns why the last attempt failed, even if an earlier one has left the outcome unknown. */
+export const reasonOf = ({ reason, metadata }: QuorateError): string => metadata.lastError ?? reason;
+
 const outcomeOf = (write: Promise<unknown>) => write.then(() => undefined, setbackOf);
 
 export class Protocols {
@@ -80,6 +83,21 @@ export class Protocols {
         read: async (key) => (await this.http('GET', `/v1/kv/${key}?raw`)).body,
       },
     };
+  }
+
+  /** Returns the number of keys that one Consul `?recurse` lists, or how it failed. */
+  async recurse(prefix: string): Promise<number | Setback> {
+    const { status, body } = await this.http('GET', `/v1/kv/${prefix}?recurse`);
+    if (status === 200) return (JSON.parse(body) as unknown[]).length;
+    if (status === 429 || body.includes('too little free memory')) return 'rejected';
+    throw new Error(`listing ${prefix} failed with ${status}: ${body}`);
+  }
+
+  /** Reads a range in a txn that also writes, and so cannot be read in pages. */
+  readInWrite(key: string, end: string): Promise<WireError> {
+    const range = { key: Buffer.from(key), range_end: Buffer.from(end) };
+    const success = [{ request_put: { key: Buffer.from('written') } }, { request_range: range }];
+    return this.etcd.failure(kvService.txn, { success });
   }
 
   close(): void {

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { setTimeout as pause } from 'node:timers/promises';
-import type { QuorateError } from '../../src/base/errors.js';
 import { MiB } from '../../src/base/limits/units.js';
 import { minMemoryBytes } from '../../src/base/memory/budgets.js';
 import type { Finding } from '../../src/cli/doctor/findings.js';
 import { until } from '../support/until.js';
 import type { Burst, Load } from './load.js';
-import { bulkKeys } from './protocols.js';
+import { bulkKeys, reasonOf } from './protocols.js';
+import { openViews, readTrees } from './readers.js';
 import type { Resources, Site } from './site.js';
 
 export interface Scene {
@@ -42,6 +42,25 @@ export const scenarios: Readonly<Record<string, Scenario>> = {
         // The load itself may have made the members wait for a CPU.
         await pause(31_000);
       });
+    },
+  },
+  watchers: {
+    resources: { memoryMiB: minMemoryBytes / MiB },
+    run: async (scene) => openViews(scene, await scene.site.cluster.leader(), 60),
+  },
+  readers: {
+    resources: { memoryMiB: minMemoryBytes / MiB },
+    run: async (scene) => readTrees(scene, await scene.site.cluster.leader()),
+  },
+  'parent-cgroup': {
+    resources: { memoryMiB: minMemoryBytes / MiB, isParent: true },
+    async run({ site, load, report }) {
+      const diagnosis = async () => (await site.doctor()).map(({ found, advice }) => `${found}: ${advice}`).join('\n');
+      assert.match(await diagnosis(), /the process uses .* of 256 MiB/);
+      report('writes of 1 MB, 60 at a time');
+      await load.run({ protocol: 'etcd', bytes: MB, count: 60, atOnce: 60, member: await site.cluster.leader() });
+      site.raiseMemory(chartMinimumMiB);
+      assert.match(await diagnosis(), /now 512 MiB, .* 256 MiB .*restart/);
     },
   },
   cpu: {
@@ -132,10 +151,9 @@ async function incidents(scene: Scene, scale: number): Promise<void> {
 async function validateLargeDocument({ site, report }: Scene, member: string): Promise<void> {
   const { config } = site.cluster.pinned(member);
   await config.schemas.put('checked/*', { type: 'array' });
-  const outcome = await config.put('checked/list.yaml', '- 1\n'.repeat(250_000), { timeoutMs: 15_000 }).then(
-    () => 'accepted',
-    (error: QuorateError) => error.reason,
-  );
+  const outcome = await config
+    .put('checked/list.yaml', '- 1\n'.repeat(250_000), { timeoutMs: 15_000 })
+    .then(() => 'accepted', reasonOf);
   report(`a YAML list of 250,000 items with a schema: ${outcome}`);
   assert.match(outcome, /^(accepted|OVERLOADED|CHECK_TOO_COSTLY|DEADLINE_EXCEEDED)$/);
   await config.put('checked/list.yaml', '- 1\n', { timeoutMs: waitMs });

@@ -12,6 +12,8 @@ import { type CommandResult, quorate } from '../support/command.js';
 export interface Resources {
   readonly memoryMiB: number;
   readonly cores?: number;
+  /** The limits are on the parent of the member's cgroup. */
+  readonly isParent?: boolean;
   /** The delay of each fsync. */
   readonly syncMs?: number;
 }
@@ -70,10 +72,10 @@ export class Site {
   }
 
   async start(): Promise<void> {
-    const { memoryMiB, cores, syncMs = 0 } = this.resources;
+    const { memoryMiB, cores, syncMs = 0, isParent = false } = this.resources;
     await this.cluster.setSyncDelay(syncMs);
     for (const name of this.names) {
-      this.cgroups.set(name, new Cgroup({ memoryBytes: memoryMiB * MiB, ...(cores && { cores }) }));
+      this.cgroups.set(name, new Cgroup({ memoryBytes: memoryMiB * MiB, isParent, ...(cores && { cores }) }));
       this.boot(name);
     }
     await this.cluster.leader();
@@ -92,6 +94,10 @@ export class Site {
           : `${name} exited with ${code}:\n${this.cluster.output(name).slice(-2_000)}`;
       this.fail(new Error(problem));
     });
+  }
+
+  raiseMemory(memoryMiB: number): void {
+    for (const cgroup of this.cgroups.values()) cgroup.limitMemory(memoryMiB * MiB);
   }
 
   async kill(name: string): Promise<void> {

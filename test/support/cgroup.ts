@@ -10,6 +10,8 @@ export interface CgroupLimits {
   /** Swap is disabled, as on Kubernetes. */
   readonly memoryBytes?: number;
   readonly cores?: number;
+  /** Runs the member in a child without limits, as in a systemd slice. */
+  readonly isParent?: boolean;
 }
 
 type Controller = 'memory' | 'cpu';
@@ -48,9 +50,10 @@ function enablesBoth(directory: string): boolean {
 
 export class Cgroup {
   private readonly directories = new Map<Controller, Directory>();
+  private readonly children: string[] = [];
 
   /** @param proc stands in for /proc/self */
-  constructor({ memoryBytes, cores }: CgroupLimits, proc?: string) {
+  constructor({ memoryBytes, cores, isParent }: CgroupLimits, proc?: string) {
     const name = `quorate-test-${randomUUID()}`;
     const create = (controller: Controller): void => {
       const parent = parentCgroup(controller, proc);
@@ -67,6 +70,10 @@ export class Cgroup {
         create('cpu');
         this.limitCpu(cores);
       }
+      for (const each of isParent ? this.paths : []) {
+        mkdirSync(path.join(each, 'member'));
+        this.children.push(path.join(each, 'member'));
+      }
     } catch (error) {
       this.remove();
       throw error;
@@ -75,7 +82,12 @@ export class Cgroup {
 
   /** A command prefix that runs the rest of the command line in this cgroup, with the same process ID. */
   get launcher(): string[] {
-    return this.paths.flatMap((each) => ['sh', '-c', 'echo $$ > "$0/cgroup.procs" && exec "$@"', each]);
+    return (this.children.length > 0 ? this.children : this.paths).flatMap((each) => [
+      'sh',
+      '-c',
+      'echo $$ > "$0/cgroup.procs" && exec "$@"',
+      each,
+    ]);
   }
 
   /** Changes the quota of a cgroup that was created with `cores`. Infinity lifts it. */
@@ -89,6 +101,17 @@ export class Cgroup {
     }
   }
 
+  /** Sets or raises the limit of a cgroup that was created with `memoryBytes`. */
+  limitMemory(bytes: number): void {
+    const { path: directory, version } = this.directory('memory');
+    // The file is missing if the kernel does not account for swap. In v1, it limits the sum of memory and swap, and must
+    // never be below the limit of memory.
+    const swap = path.join(directory, version === 1 ? 'memory.memsw.limit_in_bytes' : 'memory.swap.max');
+    if (version === 1 && existsSync(swap)) writeFileSync(swap, '-1');
+    writeFileSync(path.join(directory, version === 1 ? 'memory.limit_in_bytes' : 'memory.max'), String(bytes));
+    if (existsSync(swap)) writeFileSync(swap, String(version === 1 ? bytes : 0));
+  }
+
   /** The number of processes that the kernel has killed for lack of memory. */
   get oomKills(): number {
     return this.counter('memory', ['memory.oom_control', 'memory.events'], 'oom_kill');
@@ -99,7 +122,7 @@ export class Cgroup {
     return this.counter(
       'memory',
       ['memory.stat', 'memory.stat'],
-      this.directory('memory').version === 1 ? 'rss' : 'anon',
+      this.directory('memory').version === 1 ? 'total_rss' : 'anon',
     );
   }
 
@@ -109,20 +132,12 @@ export class Cgroup {
 
   /** Its processes must have exited. */
   remove(): void {
-    for (const each of this.paths) rmdirSync(each);
+    for (const each of [...this.children.splice(0), ...this.paths]) rmdirSync(each);
     this.directories.clear();
   }
 
   private get paths(): string[] {
     return [...new Set([...this.directories.values()].map((each) => each.path))];
-  }
-
-  private limitMemory(bytes: number): void {
-    const { path: directory, version } = this.directory('memory');
-    writeFileSync(path.join(directory, version === 1 ? 'memory.limit_in_bytes' : 'memory.max'), String(bytes));
-    // The file is missing if the kernel does not account for swap. In v1, it limits the sum of memory and swap.
-    const swap = path.join(directory, version === 1 ? 'memory.memsw.limit_in_bytes' : 'memory.swap.max');
-    if (existsSync(swap)) writeFileSync(swap, String(version === 1 ? bytes : 0));
   }
 
   private counter(controller: Controller, files: readonly [v1: string, v2: string], name: string): number {
