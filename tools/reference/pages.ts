@@ -3,6 +3,7 @@ import { cliReference } from './cli.js';
 import { clientReference } from './client.js';
 import { errorReference } from './errors.js';
 import { grpcReference } from './grpc.js';
+import { limitsReference } from './limits.js';
 import { settingsReference } from './settings.js';
 
 /** The generated pages, by their path from the project root. */
@@ -11,6 +12,7 @@ export const generatedPages: Readonly<Record<string, () => string | Promise<stri
   'docs/reference/client.md': clientReference,
   'docs/reference/errors.md': errorReference,
   'docs/reference/grpc.md': grpcReference,
+  'docs/reference/limits.md': limitsReference,
   'docs/reference/quorate.schema.json': manifestJsonSchema,
   'docs/reference/settings.md': settingsReference,
 };

@@ -1,9 +1,7 @@
-import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { limits } from '../../../src/base/limits.js';
 import { type BudgetName, minMemoryBytes, planMemory } from '../../../src/base/memory/budgets.js';
 import { ProcessMemory } from '../../../src/base/memory/process-memory.js';
-import { packageFile } from '../../../src/base/package.js';
 import { heapLimitFor, heapPerMember } from '../../../src/base/system/memory.js';
 
 const MiB = 1024 ** 2;
@@ -22,7 +20,7 @@ test('the quota and the default budgets together fit every supported size', () =
 });
 
 test('members that share a small host divide it', () => {
-  expect(planMemory(factsOf(768 * MiB, 3))).toEqual(planMemory(factsOf(256 * MiB)));
+  expect(planMemory(factsOf(768 * MiB, 3))).toEqual({ ...planMemory(factsOf(256 * MiB)), hostBytes: 768 * MiB });
 });
 
 test('a larger heap, and so a larger quota, leaves less for the budgets', () => {
@@ -102,21 +100,4 @@ test('only a rejection that more memory would avoid is counted', () => {
   expect(count(512 * MiB, 'watchMemoryBytes')).toBe(0);
   expect(count(4 * GiB, 'pendingBytes')).toBe(0);
   expect(count(4 * GiB, 'pendingBytes', true)).toBe(1);
-});
-
-test('the manual lists the budgets', () => {
-  const page = readFileSync(packageFile('docs/reference/memory-and-disk.md'), 'utf8');
-  const plans = [256, 512, 1_024, 2_048].map((size) => planMemory(factsOf(size * MiB)).normal);
-  for (const [row, name] of [
-    ['`limits.requestBuffers`', 'requestBufferBytes'],
-    ['`limits.responseBuffers`', 'responseBufferBytes'],
-    ['`limits.watchMemory`', 'watchMemoryBytes'],
-    ['`limits.gatewayResponse`', 'gatewayResponseBytes'],
-    ['per connection', 'pendingBytes'],
-    ['validation', 'contentWaitingBytes'],
-    ['Value cache', 'valueCacheBytes'],
-    ['etcd API', 'etcdResponseBytes'],
-    ['transaction reads', 'consulTxnResultBytes'],
-  ] as const)
-    expect(page).toContain(`${row} | ${plans.map((plan) => Math.round(plan[name] / MiB)).join(' | ')} |`);
 });
