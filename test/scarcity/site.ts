@@ -4,6 +4,7 @@ import path from 'node:path';
 import { present } from '../../src/base/assert.js';
 import { MiB } from '../../src/base/limits/units.js';
 import { packageFile } from '../../src/base/package.js';
+import { missingAllocatorVariables } from '../../src/base/system/allocator.js';
 import type { Finding } from '../../src/cli/doctor/findings.js';
 import { Cgroup } from '../support/cgroup.js';
 import { TestCluster } from '../support/cluster.js';
@@ -84,7 +85,9 @@ export class Site {
   boot(name: string): void {
     const cgroup = present(this.cgroups.get(name), 'each member has a cgroup');
     const nodeFlags = nodeFlagsFor(this.resources.memoryMiB);
-    this.cluster.boot(name, { launcher: cgroup.launcher, nodeFlags, script: this.script });
+    const variables = Object.entries(missingAllocatorVariables({}, this.resources.memoryMiB * MiB));
+    const launcher = [...cgroup.launcher, 'env', ...variables.map((variable) => variable.join('='))];
+    this.cluster.boot(name, { launcher, nodeFlags, script: this.script });
     this.killed.delete(name);
     void this.cluster.exitCode(name).then((code) => {
       if (this.killed.has(name)) return;
