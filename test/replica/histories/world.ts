@@ -77,6 +77,8 @@ export class Host {
     const onFatal = (error: unknown) => world.crashes.push(`${this.label}: ${error instanceof Error && error.stack}`);
     const exit = (reason: Exit) => () => {
       this.exit ??= reason;
+      // A real member stops at once, and does not go on until the end of the tick.
+      replica.components.loop.stop();
     };
     this.exit = undefined;
     const identity = { clusterId, memberId: info.id, memberName: info.name };
