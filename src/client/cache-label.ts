@@ -1,5 +1,6 @@
 /** Records where a cache file's content came from, and decides whether a client may use it. */
-import { type Log, silentLog } from '../base/log.js';
+import type { Log } from '../base/log.js';
+import { warn } from './warnings.js';
 
 export interface CacheOrigin {
   /** The cluster's lineage (base/lineage.ts), if it is known. */
@@ -27,10 +28,7 @@ export function ageOf({ asOfMs }: CacheLabel): string {
   return `${Math.max(0, Math.floor((Date.now() - asOfMs) / 1_000))}s`;
 }
 
-/** Without a logger, this emits a process warning: running on old data, or not starting, must never go unexplained. */
+/** Running on old data, or not starting, must never go unexplained. */
 export function warnAboutCache(log: Log, fields: Record<string, string | number | undefined>, message: string): void {
-  log.warn(fields, message);
-  if (log !== silentLog) return;
-  const details = Object.entries(fields).map(([name, value]) => `${name}=${value}`);
-  process.emitWarning(`${message} (${details.join(', ')})`, { type: 'QuorateWarning', code: 'QUORATE_CACHE' });
+  warn(log, { code: 'QUORATE_CACHE', message, fields });
 }

@@ -68,6 +68,11 @@ export function flag(value: unknown, field: string): boolean {
   throw invalidArgument(field, 'true or false', value);
 }
 
+export function abortSignal(value: AbortSignal | undefined): AbortSignal | undefined {
+  if (value && typeof value.addEventListener !== 'function') throw invalidArgument('signal', 'an AbortSignal', value);
+  return value || undefined;
+}
+
 /** Looks up a value in a table, ignoring case. */
 export function oneOf<T>(table: Readonly<Record<string, T>>, value: unknown, field: string): T {
   if (typeof value === 'string') {

@@ -7,13 +7,33 @@ import { grpcJsTransport } from './connection/grpc-js-transport.js';
 import { tlsFromEnvironment, tlsVariables } from './connection/tls.js';
 import type { ConnectOptions, Tuning } from './options.js';
 import { QuorateClient } from './quorate-client.js';
+import { warnAboutUsage } from './warnings.js';
 
 export { QuorateClient };
+
+/** The names that other clients have for `endpoints`. Other unknown options may be the application's own. */
+const addressOptions = [
+  'hosts',
+  'host',
+  'endpoint',
+  'url',
+  'urls',
+  'address',
+  'addresses',
+  'servers',
+  'serverList',
+  'serverAddr',
+  'nodes',
+];
 
 /**
  * Creates a client for a cluster. It connects lazily, on the first request. Without `endpoints`, it uses
  * QUORATE_ENDPOINTS or else the local cluster, and QUORATE_CACERT enables TLS.
  * @throws QuorateError INVALID_FIELD if an endpoint is not host:port or the credentials are unusable
+ * @example
+ * const quorate = connect({ endpoints: ['10.0.0.1:7101', '10.0.0.2:7101', '10.0.0.3:7101'] });
+ * console.log(await quorate.config.namespaces());
+ * await quorate.close();
  */
 export function connect(
   options: Omit<ConnectOptions, 'endpoints'> & { readonly endpoints?: ConnectOptions['endpoints'] | undefined } = {},
@@ -24,7 +44,15 @@ export function connect(
   const { env } = process;
   const { endpoints = env.QUORATE_ENDPOINTS?.trim() || defaultEndpoints } = options;
   const usesCa = options.endpoints === undefined && env[tlsVariables.ca];
-  return connectWith({ ...options, endpoints, tls: options.tls ?? (usesCa ? tlsFromEnvironment(env) : undefined) }, {});
+  const tls = options.tls ?? (usesCa ? tlsFromEnvironment(env) : undefined);
+  const connection = new Connection({ ...options, endpoints, tls }, grpcJsTransport);
+  const misnamed = addressOptions.find((name) => Object(options)[name] !== undefined);
+  if (misnamed && options.endpoints === undefined)
+    warnAboutUsage(
+      connection.ring.log,
+      `connect() ignores "${misnamed}", and connects to ${connection.ring.origin.endpoints?.join(', ')}; use { endpoints }`,
+    );
+  return new QuorateClient(connection);
 }
 
 /** Like connect(), but with custom timing parameters. @internal */

@@ -132,9 +132,9 @@ function nameOf(code: number): string {
   return all.find(([, value]) => value === code)?.[0] ?? String(code);
 }
 
-/** Creates the error for a call that was aborted or whose client was closed. */
-export function cancelled(what: string): QuorateError {
-  return new QuorateError('CANCELLED', what);
+/** Creates the error for a call that was aborted or whose client was closed. An aborted signal's reason is its cause. */
+export function cancelled(what: string, signal?: AbortSignal): QuorateError {
+  return new QuorateError('CANCELLED', what, {}, signal?.aborted ? { cause: signal.reason } : undefined);
 }
 
 /** Returns the reason of a QuorateError, or undefined for any other thrown value. */

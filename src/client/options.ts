@@ -68,8 +68,8 @@ export interface ConnectOptions extends Credentials {
   /** With `false`, the client changes members only when one fails, and never to even out their load. Default: true. */
   readonly rebalance?: boolean | undefined;
   /**
-   * A logger for events such as failovers and lost registrations. By default, nothing is logged, and a lost registration
-   * or a start from a cache causes a process warning.
+   * A logger for events such as failovers and lost registrations. Without one, whatever needs a person is a process
+   * warning, and nothing else is printed.
    */
   readonly log?: Log | undefined;
   /** The random source for choosing the first endpoint and for retry jitter. Default: `Math.random`. */
@@ -78,7 +78,10 @@ export interface ConnectOptions extends Credentials {
 
 /** Options that every request accepts. */
 export interface CallOptions {
-  /** Cancels the request with CANCELLED when aborted. A write that was already sent may still be applied. */
+  /**
+   * Cancels the request with CANCELLED when aborted, and the signal's reason is the error's `cause`. A write that was
+   * already sent may still be applied.
+   */
   readonly signal?: AbortSignal | undefined;
   /** The timeout of this request, including retries, in milliseconds. Defaults to the client's `timeoutMs`. */
   readonly timeoutMs?: number | undefined;

@@ -14,6 +14,7 @@ import { type CloseOptions, exitOf } from './config/exit.js';
 import { SecretsClient } from './config/secrets.js';
 import type { Connection } from './connection/connection.js';
 import { RegistryClient } from './registry/registry.js';
+import { waitFor } from './waiters.js';
 
 /** A client for a Quorate cluster. Create it with `connect`, and call `close` when you are done. */
 export class QuorateClient {
@@ -64,8 +65,8 @@ export class QuorateClient {
    */
   close(options?: CloseOptions): Promise<void> {
     this.connection.consumer.exit ??= exitOf(options?.cause);
-    this.closing ??= this.shutDown();
-    return this.closing;
+    this.closing ??= this.shutDown(options?.signal);
+    return options?.signal ? waitFor(this.closing, { signal: options.signal }).catch(() => {}) : this.closing;
   }
 
   /** Calls `close()` at the end of an `await using` block. */
@@ -73,9 +74,9 @@ export class QuorateClient {
     return this.close();
   }
 
-  private async shutDown(): Promise<void> {
+  private async shutDown(signal: AbortSignal | undefined): Promise<void> {
     // Await only if necessary, so that close() completes synchronously when there are no registrations or views.
-    const registrations = this.registry.closeRegistrations(this.connection.ring.tuning.closeMs);
+    const registrations = this.registry.closeRegistrations({ timeoutMs: this.connection.ring.tuning.closeMs, signal });
     if (registrations !== undefined) await registrations;
     const finalRequests = this.connection.close();
     if (finalRequests !== undefined) await finalRequests;

@@ -23,6 +23,7 @@ export function interruptedRemoval(cause: QuorateError, namespace: string, progr
       erased: String(erased),
       ...(remaining !== undefined && { remaining: String(remaining) }),
     },
+    'cause' in cause ? { cause: cause.cause } : undefined,
   );
 }
 

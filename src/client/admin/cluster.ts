@@ -235,19 +235,23 @@ export class ClusterClient {
     const endpoint = this.connection.ring.preferred;
     const stream = endpoint.transport.serverStream(clusterService.snapshot, {}, identity.metadata);
     const stop = { close: () => stream.cancel() };
+    const waiting = this.connection.stalls.expectResponse();
     this.connection.adopt(stop);
     options?.signal?.addEventListener('abort', stop.close);
     try {
       if (options?.signal?.aborted) stream.cancel();
       for await (const { chunk, sha256 } of stream) {
+        waiting.cancel();
         if (chunk.length > 0) yield chunk;
         if (sha256 !== '') return sha256;
       }
       throw new QuorateError('UNREACHABLE', `${endpoint.address}: the snapshot stream ended early`);
     } catch (error) {
-      if (options?.signal?.aborted || this.connection.closed) throw cancelled('the snapshot was aborted');
+      if (options?.signal?.aborted || this.connection.closed)
+        throw cancelled('the snapshot was aborted', options?.signal);
       throw isCallFailure(error) ? failureOf(error, endpoint.address).error : error;
     } finally {
+      waiting.cancel();
       options?.signal?.removeEventListener('abort', stop.close);
       this.connection.release(stop);
       // Ignore the error that canceling the stream emits.

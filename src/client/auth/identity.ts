@@ -9,6 +9,7 @@ import type { SentMetadata } from '../../net/grpc/call-headers.js';
 import type { Endpoint } from '../connection/endpoint.js';
 import { opaque } from '../connection/opaque.js';
 import type { Failure } from '../errors.js';
+import { warn } from '../warnings.js';
 import { type Credentials, credentialVariables, Secret } from './credentials.js';
 
 /**
@@ -131,17 +132,18 @@ export class Identity {
   }
 
   /**
-   * Rereads the credentials file. Errors are only logged, because a file that is being replaced may briefly be missing
+   * Rereads the credentials file. Errors only cause a warning, because a file that is being replaced may briefly be missing
    * or empty.
    */
   private reload(): boolean {
     try {
       return this.secret?.reload() ?? false;
     } catch (error) {
-      this.log.warn(
-        { error: errorMessage(error) },
-        'cannot reload the credentials file; keeping the current password or token',
-      );
+      warn(this.log, {
+        code: 'QUORATE_CREDENTIALS',
+        message: 'cannot reload the credentials file; keeping the current password or token',
+        fields: { error: errorMessage(error) },
+      });
       return false;
     }
   }

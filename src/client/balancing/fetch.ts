@@ -32,7 +32,6 @@ export async function fetchFrom(
   if (scheme !== 'http' && scheme !== 'https') throw invalidArgument('scheme', '"http" or "https"', scheme);
   if (attempts !== undefined) numberAtLeast(1, attempts, 'attempts');
   const timeoutMs = milliseconds(attemptMs, 'attemptMs');
-  init.signal?.throwIfAborted();
   // Fails for invalid options, which must not count against an instance.
   const { method, headers } = new Request('http://localhost', { ...init, signal: null });
   const isIdempotent = idempotentMethods.has(method);
@@ -40,7 +39,8 @@ export async function fetchFrom(
   traceConnectAttempts();
 
   for (const tried: Picked[] = []; ; ) {
-    const picked = await picker.pick(service, key, { tried, headers });
+    init.signal?.throwIfAborted();
+    const picked = await picker.pick(service, key, { tried, headers, signal: init.signal ?? undefined });
     tried.push(picked);
     const isLast = isStreamed || tried.length >= (attempts ?? picked.retry?.maxAttempts ?? 3);
     const url = `${scheme}://${picked.authority}${path}`;

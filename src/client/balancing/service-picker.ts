@@ -1,7 +1,7 @@
 /** Client-side load balancing for callers that send requests themselves, for example over HTTP. */
 
 import { backoffMs } from '../../base/async/backoff.js';
-import { afterUnref, setLongTimeout, type Timer } from '../../base/async/timers.js';
+import { afterUnref } from '../../base/async/timers.js';
 import { QuorateError } from '../../base/errors.js';
 import { limits } from '../../base/limits.js';
 import { balancingPolicyNames, isBalancingPolicyName, type PolicyName } from '../../base/registry/balancing-policy.js';
@@ -9,6 +9,7 @@ import { invalidArgument, milliseconds, numberAtLeast, text } from '../checks.js
 import { defaultTuning } from '../options.js';
 import type { Instance } from '../registry/instance.js';
 import type { RetryPolicy } from '../registry/routing.js';
+import { throwIfAborted, waitFor } from '../waiters.js';
 import { Balancer, type BalancerOptions } from './balancer.js';
 import { type FetchOptions, fetchFrom } from './fetch.js';
 import { Roster, type RosterEntry } from './roster.js';
@@ -33,6 +34,8 @@ export interface PickOptions {
   readonly headers?: RequestHeaders | undefined;
   /** How long the first pick of a service waits for its instance list, in milliseconds. Default: 10,000. */
   readonly timeoutMs?: number | undefined;
+  /** Ends that wait with CANCELLED when aborted. The signal's reason is the error's `cause`. */
+  readonly signal?: AbortSignal | undefined;
 }
 
 /** A fetch() `Headers` object, or headers by name as in `node:http`. */
@@ -93,10 +96,11 @@ export class ServicePicker {
    */
   async pick(service: string, key?: string, options: PickOptions = {}): Promise<Picked> {
     if (this.isClosed) throw new QuorateError('CANCELLED', 'the picker is closed');
+    throwIfAborted(options.signal);
     let targets = this.services.get(service);
     if (!targets || targets.ended) targets = this.follow(service);
     targets.usedAt = performance.now();
-    if (!targets.known) await targets.ready(milliseconds(options.timeoutMs ?? 10_000, 'timeoutMs'));
+    if (!targets.known) await targets.ready(options);
     return targets.pick(key ?? targets.keyIn(options.headers), options.tried ?? []);
   }
 
@@ -105,7 +109,11 @@ export class ServicePicker {
    * is retried on another instance after a network error, a timeout, or status 502, 503 or 504. Other requests are
    * retried only if the connection was refused, and requests with a streamed body never.
    * @param path The path and query, starting with `/`.
-   * @throws the errors of `pick`, or the last attempt's error from fetch()
+   * @throws the errors of `pick`, or the last attempt's error from fetch(). An abort is CANCELLED during the wait for the
+   * first instance list, and otherwise the signal's reason, as with fetch().
+   * @example
+   * const services = new ServicePicker(quorate.registry, { namespace: 'prod' });
+   * const response = await services.fetch('basket', '/items', { signal: AbortSignal.timeout(2_000) });
    */
   fetch(service: string, path: string, options: FetchOptions = {}): Promise<Response> {
     return fetchFrom(this, service, path, options);
@@ -222,18 +230,14 @@ class ServiceTargets {
     return Math.min(this.followed.emptyMs, performance.now() - this.usedAt);
   }
 
-  async ready(timeoutMs: number): Promise<void> {
-    let timer: Timer | undefined;
-    const timeout = new Promise<never>((_, reject) => {
-      const text = `no instance list for ${this.options.namespace}/${this.name} received within ${timeoutMs} ms`;
-      const error = () => new QuorateError('DEADLINE_EXCEEDED', `${text}: ${this.source.outageCause ?? 'timed out'}`);
-      timer = setLongTimeout(() => reject(error()), timeoutMs);
-    });
-    try {
-      await Promise.race([this.followed.ready(), timeout]);
-    } finally {
-      timer?.cancel();
-    }
+  async ready({ signal, timeoutMs }: PickOptions): Promise<void> {
+    const { source, options, name } = this;
+    await waitFor(
+      this.followed.ready(),
+      { signal, timeoutMs: timeoutMs ?? 10_000 },
+      (ms) =>
+        `no instance list for ${options.namespace}/${name} received within ${ms} ms: ${source.outageCause ?? 'timed out'}`,
+    );
     if (!this.known) this.onChange();
   }
 

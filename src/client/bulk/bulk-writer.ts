@@ -1,15 +1,19 @@
 /**
  * Implements `quorate.bulk()`, which batches many small writes and applies each exactly once, even across failovers.
  */
+
 import { QuorateError, type Reason, reasons } from '../../base/errors.js';
 import { limits } from '../../base/limits.js';
 import { bulkActions } from '../../wire/proto/bulk-fields.js';
 import type { BulkRefusal as RejectionMessage } from '../../wire/proto/gen/quorate.js';
-import { type Content, content, milliseconds, numberAtLeast, text, textOrBytes } from '../checks.js';
+import { invokeMethod } from '../callbacks.js';
+import { abortSignal, type Content, content, milliseconds, numberAtLeast, text, textOrBytes } from '../checks.js';
 import type { DocumentValue } from '../config/config-changes.js';
 import { type DocumentName, parseDocumentName } from '../config/document.js';
 import type { Closable, Connection } from '../connection/connection.js';
 import { cancelled } from '../errors.js';
+import type { CallOptions } from '../options.js';
+import { waitFor } from '../waiters.js';
 import { BulkCall } from './bulk-call.js';
 import type {
   BulkConditionOptions,
@@ -54,7 +58,7 @@ export class BulkWriter implements Closable {
   private isEndKnown = false;
   private room: Promise<void> | undefined;
   private roomWaiter: Waiter | undefined;
-  private readonly flushing: Waiter[] = [];
+  private readonly flushing: Omit<Waiter, 'reject'>[] = [];
   private sendingSoon: NodeJS.Immediate | undefined;
 
   /** @internal Created by `quorate.bulk()`. */
@@ -77,7 +81,10 @@ export class BulkWriter implements Closable {
         onFailure: (error) => this.fail(error),
       },
     );
+    const signal = abortSignal(options.signal);
     if (!connection.adopt(this)) this.broken = cancelled('the client is closed');
+    else if (signal?.aborted) this.onAbort();
+    else signal?.addEventListener('abort', this.onAbort);
   }
 
   /** The number of operations written so far, which is also the sequence number of the last one. */
@@ -113,16 +120,18 @@ export class BulkWriter implements Closable {
   }
 
   /**
-   * Waits until all written operations are committed or rejected.
+   * Waits until all written operations are committed or rejected. The signal ends only this wait.
    * @throws QuorateError The first rejection since the last flush, unless `onRefused` is set. If the writer itself has
    * failed, throws that error, and the outcome of unacknowledged operations is unknown.
    */
-  async flush(): Promise<BulkFlushed> {
-    if (this.broken === undefined && this.acknowledged < this.last)
-      await new Promise<void>((resolve, reject) => {
-        this.flushing.push({ upTo: this.last, resolve, reject });
+  async flush(options?: Pick<CallOptions, 'signal'>): Promise<BulkFlushed> {
+    if (this.broken === undefined && this.acknowledged < this.last) {
+      const settled = new Promise<void>((resolve) => {
+        this.flushing.push({ upTo: this.last, resolve });
         this.send(true);
       });
+      await waitFor(settled, { signal: options?.signal });
+    }
     if (this.broken !== undefined) throw this.takeFailure();
     const { unreportedRejection } = this;
     this.unreportedRejection = undefined;
@@ -131,9 +140,9 @@ export class BulkWriter implements Closable {
   }
 
   /** Flushes, then closes the writer even if the flush fails. */
-  async end(): Promise<BulkFlushed> {
+  async end(options?: Pick<CallOptions, 'signal'>): Promise<BulkFlushed> {
     try {
-      return await this.flush();
+      return await this.flush(options);
     } finally {
       this.close();
     }
@@ -149,6 +158,8 @@ export class BulkWriter implements Closable {
   async [Symbol.asyncDispose](): Promise<void> {
     if (!this.isEndKnown) await this.end();
   }
+
+  private readonly onAbort = (): void => this.fail(cancelled('the bulk writer was aborted', this.options.signal));
 
   private change(
     name: DocumentName,
@@ -224,7 +235,7 @@ export class BulkWriter implements Closable {
   private onAcknowledged(upTo: number, revision: number): void {
     this.acknowledged = upTo;
     this.revision = revision;
-    this.options.onAcknowledged?.({ number: upTo, revision });
+    invokeMethod(this.connection.ring.log, this.options, 'onAcknowledged', { number: upTo, revision });
     if (this.broken !== undefined) return;
     this.send(this.flushing.length > 0);
     while (this.flushing[0] !== undefined && this.flushing[0].upTo <= upTo) this.flushing.shift()?.resolve();
@@ -237,13 +248,12 @@ export class BulkWriter implements Closable {
   private onRejection(number: number, { reason, message, metadata }: RejectionMessage): void {
     this.rejected++;
     const error = new QuorateError(isReason(reason) ? reason : 'UNKNOWN', message, { ...metadata });
-    const { onRefused } = this.options;
-    if (onRefused === undefined) {
+    if (this.options.onRefused === undefined) {
       const text = `operation ${number} was rejected: ${message}`;
       this.unreportedRejection ??= new QuorateError(error.reason, text, { ...metadata, number: String(number) });
       return;
     }
-    onRefused({ number, ...this.call.nameOf(number), error });
+    invokeMethod(this.connection.ring.log, this.options, 'onRefused', { number, ...this.call.nameOf(number), error });
   }
 
   private takeFailure(): QuorateError | undefined {
@@ -254,11 +264,12 @@ export class BulkWriter implements Closable {
   private fail(error: QuorateError): void {
     if (this.broken !== undefined) return;
     this.broken = error;
-    this.isEndKnown ||= this.flushing.length > 0 || this.roomWaiter !== undefined;
+    this.isEndKnown ||= this.roomWaiter !== undefined;
+    this.options.signal?.removeEventListener('abort', this.onAbort);
     clearImmediate(this.sendingSoon);
     this.call.close();
     this.connection.release(this);
-    for (const { reject } of this.flushing.splice(0)) reject(error);
+    for (const { resolve } of this.flushing.splice(0)) resolve();
     this.roomWaiter?.reject(error);
     this.roomWaiter = undefined;
   }

@@ -8,6 +8,8 @@ export interface BulkOptions {
   readonly window?: number | undefined;
   /** How long to wait without any response before failing, in milliseconds. Defaults to the client's `timeoutMs`. */
   readonly timeoutMs?: number | undefined;
+  /** Closes the writer when aborted, so that waiting writes and flushes fail with CANCELLED. */
+  readonly signal?: AbortSignal | undefined;
   /** The author to record in the history of published documents. */
   readonly author?: string | undefined;
   /** The comment to record in the history of published documents. */

@@ -8,6 +8,8 @@ export interface CloseOptions {
    * analysis takes neither as a failure nor as evidence of health.
    */
   readonly cause?: 'orderly' | 'crash' | 'unknown' | undefined;
+  /** Stops waiting for the cluster when aborted. Instances that are left stay registered until their leases expire. */
+  readonly signal?: AbortSignal | undefined;
 }
 
 export interface ProcessExit {

@@ -1,4 +1,5 @@
 /** Manages canary releases, which deliver document changes to some consumers first. */
+import { pause } from '../../base/async/timers.js';
 import { Code, QuorateError } from '../../base/errors.js';
 import {
   type BeginReleaseResponse,
@@ -18,6 +19,7 @@ import {
   type RolloutOptions,
   rolloutRequest,
 } from '../../wire/proto/plain-release.js';
+import { invokeMethod } from '../callbacks.js';
 import { invalidArgument, list } from '../checks.js';
 import type { Connection } from '../connection/connection.js';
 import { readMessage } from '../connection/read.js';
@@ -190,10 +192,23 @@ export class ReleaseClient {
     options?: Pick<CallOptions, 'signal'> & { readonly onPoll?: ((release: Release) => void) | undefined },
   ): Promise<Release> {
     for (;;) {
-      const found = await this.get(release, { signal: options?.signal }).catch(ignoreTransient);
-      if (found) options?.onPoll?.(found);
-      if (found && found.state !== 'RUNNING' && !found.awaitsApproval) return found;
-      await new Promise((resolve) => setTimeout(resolve, pollMs));
+      const found = await this.poll(release, options?.signal);
+      invokeMethod(this.connection.ring.log, options, 'onPoll', found);
+      if (found.state !== 'RUNNING' && !found.awaitsApproval) return found;
+      await pause(pollMs, options?.signal);
+    }
+  }
+
+  /** Reads a release, however long an outage lasts. */
+  private async poll(release: ReleaseRef, signal: AbortSignal | undefined): Promise<Release> {
+    const waiting = this.connection.stalls.expectResponse();
+    try {
+      for (; ; await pause(pollMs, signal)) {
+        const found = await this.get(release, { signal }).catch(ignoreTransient);
+        if (found) return found;
+      }
+    } finally {
+      waiting.cancel();
     }
   }
 

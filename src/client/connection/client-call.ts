@@ -84,6 +84,7 @@ export class ClientCall<Res extends RpcResponse, Result> implements WaitingCall 
     only: Endpoint | undefined,
     writes = false,
   ): void {
+    this.signal = signal;
     if (signal?.aborted) {
       this.onAbort();
       return;
@@ -96,12 +97,22 @@ export class ClientCall<Res extends RpcResponse, Result> implements WaitingCall 
     this.request = request;
     this.timeoutMs = timeoutMs;
     this.deadline = performance.now() + timeoutMs;
-    this.signal = signal;
     this.only = only;
     this.writes = writes;
     signal?.addEventListener('abort', this.onAbort);
     this.waiting.add(this);
     this.attempt(only ?? this.ring.preferred);
+  }
+
+  /** True if the method is meant to be slow, and a member has had the request for a while without rejecting it. */
+  get isAtWork(): boolean {
+    const [oldest] = this.attempts;
+    const isAccepted = oldest !== undefined && performance.now() - oldest.startedAt > this.ring.tuning.hedgeAfterMs;
+    return isAccepted && this.procedure.hedgeAfterMs !== undefined;
+  }
+
+  get lastError(): QuorateError | undefined {
+    return this.bestError;
   }
 
   sweep(now: number): void {
@@ -129,7 +140,7 @@ export class ClientCall<Res extends RpcResponse, Result> implements WaitingCall 
     this.fail(error);
   }
 
-  private readonly onAbort = (): void => this.fail(cancelled('the call was aborted'));
+  private readonly onAbort = (): void => this.fail(cancelled('the call was aborted', this.signal));
 
   private attempt(endpoint: Endpoint): void {
     if (!this.request || this.awaitsLogin) return;

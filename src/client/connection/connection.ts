@@ -6,7 +6,6 @@
 import { randomBytes } from 'node:crypto';
 import path from 'node:path';
 import { QuorateError } from '../../base/errors.js';
-import { silentLog } from '../../base/log.js';
 import { errorMessage } from '../../base/thrown.js';
 import type { SentMetadata } from '../../net/grpc/call-headers.js';
 import {
@@ -17,7 +16,8 @@ import {
 } from '../../wire/proto/gen/quorate.js';
 import { chooseCredentials } from '../auth/credentials.js';
 import { Identity } from '../auth/identity.js';
-import { flag, invalidArgument, milliseconds, text } from '../checks.js';
+import { guardedLog } from '../callbacks.js';
+import { abortSignal, flag, invalidArgument, milliseconds, text } from '../checks.js';
 import { ConsumerIdentity } from '../config/consumer.js';
 import { cancelled, reasonOf } from '../errors.js';
 import {
@@ -27,6 +27,7 @@ import {
   type Tuning,
   tuningFromEnvironment,
 } from '../options.js';
+import { DefaultLog } from '../warnings.js';
 import { Stalls } from '../watch/stalls.js';
 import { ClientCall, type Procedure } from './client-call.js';
 import type { Endpoint } from './endpoint.js';
@@ -39,7 +40,7 @@ import { encodeRequest } from './request.js';
 import { Ring, type RpcResponse } from './ring.js';
 import { Startup } from './startup.js';
 import { secureContext, tlsFromEnvironment } from './tls.js';
-import type { OpenTransport } from './transport.js';
+import type { Cancellable, OpenTransport } from './transport.js';
 import { WaitingCalls } from './waiting.js';
 
 /** A resource that is closed together with the client, such as a watch. */
@@ -48,6 +49,8 @@ export interface Closable {
 }
 
 const noOptions: CallOptions = {};
+/** With a longer timeout, the error comes too late to explain a hang. */
+const patientMs = 60_000;
 
 const listMembers = {
   method: clusterService.listMembers,
@@ -74,7 +77,7 @@ export class Connection {
   readonly startup = opaque(new Startup(this));
   /** Sends the acknowledgments that no drain waits for. */
   readonly pacer: Pacer;
-  readonly stalls: Stalls;
+  readonly stalls = opaque(new Stalls(this));
   /** The default timeout of a request. */
   readonly timeoutMs: number;
   /** The absolute path of the directory for cached instances. */
@@ -108,17 +111,17 @@ export class Connection {
    */
   constructor(options: ConnectOptions, open: OpenTransport, tuning: Partial<Tuning> = {}) {
     const fullTuning = { ...defaultTuning, ...tuningFromEnvironment(process.env), ...tuning };
-    const log = options?.log ?? silentLog;
+    const given = options?.log ?? new DefaultLog();
     const addresses = parseEndpoints(options?.endpoints);
-    if (typeof log.warn !== 'function')
-      throw invalidArgument('log', 'a logger with debug, info, warn and error methods', log);
+    if (typeof given.warn !== 'function')
+      throw invalidArgument('log', 'a logger with debug, info, warn and error methods', given);
+    const log = guardedLog(given);
     const tls = options.tls ?? (wantTls(options.endpoints) ? tlsFromEnvironment(process.env) : undefined);
     const random = options.random ?? Math.random;
     const rebalances = flag(options.rebalance ?? true, 'rebalance') && Number.isFinite(fullTuning.membersMs);
     // Fail fast on invalid TLS options.
     secureContext(tls);
     this.pacer = opaque(new Pacer(fullTuning.acknowledgeMs));
-    this.stalls = opaque(new Stalls(log));
     this.ring = new Ring(
       addresses,
       (address) => open(address, tls, fullTuning),
@@ -164,14 +167,13 @@ export class Connection {
     options: CallOptions = noOptions,
     only?: Endpoint,
   ): Promise<Result> {
-    return new Promise((resolve, reject) => {
+    let waiting: Cancellable | undefined;
+    const result = new Promise<Result>((resolve, reject) => {
       if (this.isClosed) {
         reject(cancelled('the client is closed'));
         return;
       }
-      const { signal } = options;
-      if (signal && typeof signal.addEventListener !== 'function')
-        throw invalidArgument('signal', 'an AbortSignal', signal);
+      const signal = abortSignal(options.signal);
       const timeoutMs = milliseconds(options.timeoutMs ?? this.timeoutMs, 'timeoutMs');
       const call = new ClientCall(this.ring, this.waiting, this.identity, procedure, resolve, reject);
       const writes = procedure.writes ?? 'requestId' in request;
@@ -180,7 +182,9 @@ export class Connection {
         call.headers = this.writeHeaders;
       }
       call.start(encodeRequest(procedure.method.request, request), timeoutMs, signal, only, writes);
+      if (timeoutMs > patientMs) waiting = this.stalls.expectResponse(call);
     });
+    return waiting ? result.finally(waiting.cancel) : result;
   }
 
   login(user: string, password: string, options?: CallOptions, only?: Endpoint): Promise<LoginResponse> {

@@ -9,7 +9,7 @@ import type { Log } from '../../base/log.js';
 import { makeDirectory } from '../../base/system/make-directory.js';
 import { replaceFile } from '../../base/system/replace-file.js';
 import { errorMessage } from '../../base/thrown.js';
-import type { CacheLabel } from '../cache-label.js';
+import { type CacheLabel, warnAboutCache } from '../cache-label.js';
 import type { Instance } from './instance.js';
 import type { BalancingSettings } from './service.js';
 
@@ -58,7 +58,11 @@ export class InstanceFile {
       return this.read();
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code !== 'ENOENT')
-        this.log.warn({ file: this.file, error: errorMessage(error) }, 'ignoring a file of cached instances');
+        warnAboutCache(
+          this.log,
+          { file: this.file, error: errorMessage(error) },
+          'ignoring a file of cached instances',
+        );
       return undefined;
     }
   }
@@ -80,7 +84,8 @@ export class InstanceFile {
         await replaceFile(this.file, `${JSON.stringify({ checksum: this.checksumOf(content), content })}\n`);
         this.hasFailed = false;
       } catch (error) {
-        if (!this.hasFailed) this.log.warn({ file: this.file, error: errorMessage(error) }, 'cannot cache instances');
+        if (!this.hasFailed)
+          warnAboutCache(this.log, { file: this.file, error: errorMessage(error) }, 'cannot cache instances');
         this.hasFailed = true;
       }
     });

@@ -1,16 +1,17 @@
 /** Keeps an instance registered until the registration is closed. */
 
-import { within } from '../../base/async/timers.js';
 import { Code, QuorateError, type Reason } from '../../base/errors.js';
-import { silentLog } from '../../base/log.js';
 import { isValidAddress } from '../../base/registry/host.js';
 import { errorMessage } from '../../base/thrown.js';
+import { invokeMethod } from '../callbacks.js';
 import { milliseconds } from '../checks.js';
 import { Backoff } from '../connection/backoff.js';
 import type { Connection } from '../connection/connection.js';
 import type { Cancellable } from '../connection/transport.js';
 import { cancelled, isUnavailable, reasonOf } from '../errors.js';
 import type { CallOptions, Input } from '../options.js';
+import { waitFor } from '../waiters.js';
+import { type WarningCode, warn } from '../warnings.js';
 import type { Drained, DrainOptions } from './drain.js';
 import type { InstanceData, InstanceRef, InstanceStatus } from './instance.js';
 import type { Ended, KeepAlives } from './keep-alive.js';
@@ -133,14 +134,14 @@ export class Registration {
   /** @internal Registers an instance that has no lease yet, and waits briefly for the result. */
   async start(): Promise<void> {
     const { timeoutMs = this.connection.ring.tuning.startMs, signal } = this.options ?? {};
-    const onAbort = () => this.onStartFailed?.(cancelled('the registration was canceled'));
+    const onAbort = () => this.onStartFailed?.(cancelled('the registration was canceled', signal));
     const failed = new Promise<never>((_, reject) => {
       this.onStartFailed = reject;
     });
     let waiting: Cancellable | undefined;
     try {
       const waitMs = milliseconds(timeoutMs, 'timeoutMs');
-      if (signal?.aborted || this.connection.closed) throw cancelled('the registration was canceled');
+      if (signal?.aborted || this.connection.closed) throw cancelled('the registration was canceled', signal);
       signal?.addEventListener('abort', onAbort);
       this.restoring = this.restore();
       const unavailable = new Promise<boolean>((resolve) => {
@@ -282,10 +283,15 @@ export class Registration {
     const { log } = this.connection.ring;
     const { namespace, service, id } = this.data;
     // Wait for a re-registration in flight, which could otherwise succeed after the deregistration.
-    const settled = this.restoring === undefined || (await within(this.restoring, timeoutMs));
-    if (!settled)
-      this.closeFailure = new QuorateError('DEADLINE_EXCEEDED', `a re-registration did not end within ${timeoutMs} ms`);
-    else if (this.leaseId !== '' && this.options?.deregisterOnClose !== false) {
+    if (this.restoring !== undefined)
+      await waitFor(
+        this.restoring,
+        { timeoutMs, signal },
+        (ms) => `a re-registration did not end within ${ms} ms`,
+      ).catch((error: unknown) => {
+        this.closeFailure = error;
+      });
+    if (this.closeFailure === undefined && this.leaseId !== '' && this.options?.deregisterOnClose !== false) {
       try {
         await this.calls.deregister({ namespace, service, id }, { lease: this.leaseId, timeoutMs, signal });
       } catch (error) {
@@ -335,7 +341,7 @@ export class Registration {
       return;
     }
     this.warn('a registration could not be renewed within its TTL and may have expired', { error: error.message });
-    this.call(() => this.options?.onError?.(error));
+    invokeMethod(this.connection.ring.log, this.options, 'onError', error);
     // Leases do not expire in an outage, but they do in a cluster that rejects this client.
     const isOutage = isUnavailable(error) || error.code === Code.UNAVAILABLE;
     if (!isOutage && !this.ending && this.current !== 'lost') this.setState('lost');
@@ -344,15 +350,15 @@ export class Registration {
   /** Logs a problem. If the application would not hear of it otherwise, it also becomes a process warning. */
   private warn(
     message: string,
-    { error, isHandled = false, code = lostCode }: { error?: string; isHandled?: boolean; code?: string } = {},
+    { error, isHandled = false, code = lostCode }: { error?: string; isHandled?: boolean; code?: WarningCode } = {},
   ): void {
     const { namespace, service, id } = this.data;
-    const { log } = this.connection.ring;
-    log.warn({ namespace, service, id, ...(error !== undefined && { error }) }, message);
-    if (isHandled || log !== silentLog || (code === lostCode && this.options?.onStateChange)) return;
-    process.emitWarning(`${namespace}/${service}/${id}: ${message}${error ? `: ${error}` : ''}`, {
-      type: 'QuorateWarning',
+    warn(this.connection.ring.log, {
       code,
+      message,
+      fields: { namespace, service, id, ...(error !== undefined && { error }) },
+      text: `${namespace}/${service}/${id}: ${message}${error ? `: ${error}` : ''}`,
+      isHandled: isHandled || (code === lostCode && this.options?.onStateChange !== undefined),
     });
   }
 
@@ -378,7 +384,7 @@ export class Registration {
     this.connection.consumer.onClosed(this);
     this.onClosed();
     this.setState('closed');
-    this.call(this.options?.onReplaced);
+    invokeMethod(this.connection.ring.log, this.options, 'onReplaced');
   }
 
   private async restore(): Promise<void> {
@@ -418,7 +424,8 @@ export class Registration {
           error: errorMessage(error),
           isHandled: reasons.has(reasonOf(error)),
         });
-        if (error instanceof Error && !reasons.has(reasonOf(error))) this.call(() => this.options?.onError?.(error));
+        if (error instanceof Error && !reasons.has(reasonOf(error)))
+          invokeMethod(this.connection.ring.log, this.options, 'onError', error);
         reasons.add(reasonOf(error));
         await this.pause(backoff.next());
       }
@@ -441,11 +448,14 @@ export class Registration {
   }
 
   private async restored(options: CallOptions | undefined): Promise<void> {
-    const timeoutMs = milliseconds(options?.timeoutMs ?? this.connection.timeoutMs, 'timeoutMs');
-    const settled = this.restoring === undefined || (await within(this.restoring, timeoutMs));
+    const limits = { timeoutMs: options?.timeoutMs ?? this.connection.timeoutMs, signal: options?.signal };
+    try {
+      if (this.restoring !== undefined)
+        await waitFor(this.restoring, limits, (ms) => `the instance was not re-registered within ${ms} ms`);
+    } catch (error) {
+      if (!this.ending || limits.signal?.aborted) throw error;
+    }
     if (this.ending) throw cancelled('the registration was closed');
-    if (!settled)
-      throw new QuorateError('DEADLINE_EXCEEDED', `the instance was not re-registered within ${timeoutMs} ms`);
   }
 
   private assertOpen(): void {
@@ -455,15 +465,7 @@ export class Registration {
 
   private setState(state: RegistrationState): void {
     this.current = state;
-    this.call(() => this.options?.onStateChange?.(state));
-  }
-
-  private call(listener: (() => void) | undefined): void {
-    try {
-      listener?.();
-    } catch (error) {
-      this.connection.ring.log.error({ error: errorMessage(error) }, 'a registration listener threw an error');
-    }
+    invokeMethod(this.connection.ring.log, this.options, 'onStateChange', state);
   }
 }
 

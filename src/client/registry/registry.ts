@@ -16,6 +16,7 @@ import { readMessage } from '../connection/read.js';
 import type { CallOptions, Input, ReadOptions } from '../options.js';
 import { ServiceWatch } from '../sharing/service-watch.js';
 import { StreamPool } from '../sharing/stream-pool.js';
+import { warnAboutUsage } from '../warnings.js';
 import type { RegistryChangesEvent, RegistryEvent, WatchOptions } from '../watch/events.js';
 import { LiveView, type ViewOptions, type ViewSource } from '../watch/view.js';
 import { Watch } from '../watch/watch.js';
@@ -178,6 +179,12 @@ export class RegistryClient {
    * Registers an instance, replacing any instance with the same ID, and keeps it registered until the registration is
    * closed. Keep-alives fail over between members, and the instance is re-registered if its lease expires.
    * @throws QuorateError INVALID_NAME, INVALID_FIELD, INVALID_TTL
+   * @example
+   * const instance = { namespace: 'prod', service: 'basket', id: 'basket-1', address: '10.0.0.7', port: 8080 };
+   * const registration = await quorate.registry.register(instance);
+   * // Before the server stops:
+   * await registration.drain();
+   * await registration.close();
    */
   async register(instance: Input<InstanceData>, options?: RegistrationOptions): Promise<Registration> {
     const isRetried = flag(options?.retryInBackground ?? false, 'retryInBackground');
@@ -307,7 +314,12 @@ export class RegistryClient {
     return this.connection.unary(procedures.listSubscribers, { namespace, service }, options);
   }
 
-  /** Lists a service's instances as of one revision, ordered by ID. The options can filter them. */
+  /**
+   * Lists a service's instances as of one revision, ordered by ID. The options can filter them.
+   * @example
+   * const instances = await quorate.registry.listInstances('prod', 'basket');
+   * console.log(instances.filter(isUsable).map(({ address, port }) => `${address}:${port}`));
+   */
   async listInstances(
     namespace: string,
     service: string,
@@ -330,6 +342,11 @@ export class RegistryClient {
    * is iterated. It ends on `break`, when its signal is aborted, or when it or the client is closed.
    */
   watch(options: RegistryWatchOptions): Watch<RegistryEvent> {
+    if (Object(options).service !== undefined && options.services == null)
+      warnAboutUsage(
+        this.connection.ring.log,
+        'registry.watch() ignores "service", and watches all services of the namespace; use { services: [name] }',
+      );
     return new Watch(registryFollower(this.connection, options, options.subscriber), options);
   }
 
@@ -358,7 +375,13 @@ export class RegistryClient {
     return this.connection.ring.tuning.serviceIdleMs;
   }
 
-  /** Returns a map of a service's instances by ID, which updates automatically. */
+  /**
+   * Returns a map of a service's instances by ID, which updates automatically.
+   * @example
+   * const view = quorate.registry.view('prod', 'basket');
+   * await view.ready();
+   * view.onChange(() => console.log(`${view.current.size} instances`));
+   */
   view(namespace: string, service: string, options?: RegistryViewOptions): RegistryView {
     const { ring, startup } = this.connection;
     const allowStale = flag(options?.allowStale ?? true, 'allowStale');
@@ -389,10 +412,10 @@ export class RegistryClient {
     return `${this.subscriberPrefix}${this.subscribers}`;
   }
 
-  /** @internal Closes all registrations, each with this timeout. Called by the client's `close()`. */
-  closeRegistrations(timeoutMs: number): Promise<unknown> | undefined {
+  /** @internal Closes all registrations, each with these options. Called by the client's `close()`. */
+  closeRegistrations(options: CallOptions): Promise<unknown> | undefined {
     if (this.registrations.size === 0) return undefined;
-    return Promise.all([...this.registrations].map((registration) => registration.close({ timeoutMs })));
+    return Promise.all([...this.registrations].map((registration) => registration.close(options)));
   }
 }
 

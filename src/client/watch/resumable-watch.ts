@@ -15,6 +15,7 @@ import type { Movable } from '../connection/rebalancer.js';
 import { encodeRequest } from '../connection/request.js';
 import type { Cancellable, ResponseStream } from '../connection/transport.js';
 import { type Failure, failureOf, isDenied } from '../errors.js';
+import { warn } from '../warnings.js';
 import type { ProgressEvent, SnapshotEvent } from './events.js';
 import { staleMsOf } from './stalls.js';
 
@@ -169,6 +170,8 @@ export class ResumableWatch<Req extends object, Res extends WatchResponse, Item,
   private readonly clientHandle: Closable = { close: () => this.end(undefined) };
   private reopening: Timer | undefined;
   private watchdog: NodeJS.Timeout | undefined;
+  /** Warns if the watch does not start. */
+  private starting: Cancellable | undefined;
 
   /** @throws TypeError if a field of the selection has the wrong type */
   constructor(
@@ -213,7 +216,14 @@ export class ResumableWatch<Req extends object, Res extends WatchResponse, Item,
     this.hasStarted = hasStarted;
     // The timer is unref'd because the stream keeps the process alive.
     this.watchdog = setInterval(() => this.onWatchdog(), this.connection.ring.tuning.watchQuietMs / 4).unref();
+    if (!hasStarted && !sink.reportsStalls) this.starting = this.connection.stalls.expectResponse(this);
     this.open();
+  }
+
+  /** Why the members do not serve the watch, unless they cannot be reached, which the client's startup summarizes. */
+  get lastError(): QuorateError | undefined {
+    const error = this.outage?.error;
+    return error?.reason === 'UNREACHABLE' ? undefined : error;
   }
 
   pause(): void {
@@ -258,6 +268,8 @@ export class ResumableWatch<Req extends object, Res extends WatchResponse, Item,
   close(): void {
     this.sink = undefined;
     clearInterval(this.watchdog);
+    this.starting?.cancel();
+    this.starting = undefined;
     this.reopening?.cancel();
     this.login.reset();
     this.protocol.feedback?.leave(this.previous?.endpoint);
@@ -293,6 +305,8 @@ export class ResumableWatch<Req extends object, Res extends WatchResponse, Item,
   }
 
   private afterLogin(failure: Failure | undefined): void {
+    // The login may have found the first member to be down.
+    if (this.openedAt === 0 && !this.hasStarted) this.endpoint = this.connection.ring.preferred;
     if (!failure) this.open();
     else if (failure.retry === 'never') this.waitOrEnd(failure.error);
     else {
@@ -364,6 +378,9 @@ export class ResumableWatch<Req extends object, Res extends WatchResponse, Item,
   }
 
   private onSnapshot(revision: number, snapshot: NonNullable<Res['snapshot']>, checksum: number | undefined): void {
+    // A large snapshot can take long to arrive, so each part restarts the wait.
+    this.starting?.cancel();
+    this.starting &&= this.connection.stalls.expectResponse(this);
     const part = this.protocol.items(snapshot);
     // A chunk with a different revision means that a compaction made the member restart the snapshot.
     if (this.parts && this.partsRevision === revision) for (const item of part) this.parts.push(item);
@@ -424,7 +441,8 @@ export class ResumableWatch<Req extends object, Res extends WatchResponse, Item,
   private onDrift(revision: number, text: string): void {
     this.driftCount++;
     const { address } = this.endpoint;
-    this.connection.ring.log.error({ revision, member: address, drifts: this.driftCount }, text);
+    const fields = { revision, member: address, drifts: this.driftCount };
+    warn(this.connection.ring.log, { code: 'QUORATE_RESYNC', level: 'error', message: text, fields, key: text });
   }
 
   private onProgress(revision: number, leaderContactAgeMs: number, checksum: number | undefined): void {
@@ -458,6 +476,8 @@ export class ResumableWatch<Req extends object, Res extends WatchResponse, Item,
     this.aheadSince = undefined;
     if (!isProgress(event) && this.protocol.isAwaited?.(event)) this.awaited = revision;
     const aged = this.staleMs > 0 ? { ...event, staleMs: this.staleMs } : event;
+    this.starting?.cancel();
+    this.starting = undefined;
     this.hasDelivered = true;
     this.isRejected = false;
     if (staleMsOf(aged) > 0) this.noteOutage(new QuorateError('NO_QUORUM', `${this.endpoint.address} has no quorum`));
@@ -523,10 +543,8 @@ export class ResumableWatch<Req extends object, Res extends WatchResponse, Item,
         this.end(error);
         return;
       }
-      ring.log.warn(
-        { revision: this.revision },
-        'no member has reached the revision of a watch; restarting it with a snapshot',
-      );
+      const message = 'no member has reached the revision of a watch; restarting it with a snapshot';
+      warn(ring.log, { code: 'QUORATE_RESYNC', message, fields: { revision: this.revision }, key: message });
       this.revision = undefined;
     }
     this.failOver(error, false);
@@ -536,7 +554,7 @@ export class ResumableWatch<Req extends object, Res extends WatchResponse, Item,
     if (this.paused) return;
     const { tuning, size } = this.connection.ring;
     const { outage } = this;
-    // A watch that is still starting has a caller who waits for it, and gets the cause from there.
+    // `starting` reports a watch that has not started yet.
     const isRunning = this.hasStarted || this.hasDelivered;
     if (outage && isRunning && !this.isRejected && performance.now() - outage.since > tuning.watchQuietMs)
       this.stall(outage.error);

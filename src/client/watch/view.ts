@@ -1,12 +1,13 @@
 /** A map that a watch keeps up to date, for callers that need the current state instead of events. */
 import type { QuorateError } from '../../base/errors.js';
 import type { Log } from '../../base/log.js';
-import { errorMessage } from '../../base/thrown.js';
+import { invoke } from '../callbacks.js';
 import { cancelled } from '../errors.js';
 import { defaultTuning } from '../options.js';
+import { type ReadyOptions, throwIfAborted, Waiters } from '../waiters.js';
 import type { SnapshotEvent } from './events.js';
 import type { ChangesEvent, WatchEvent, WatchSource } from './resumable-watch.js';
-import { staleMsOf } from './stalls.js';
+import { staleMsOf, warnAboutStop } from './stalls.js';
 
 /** A view applies each event at once, so it never pauses its source. */
 export type ViewSource<Event> = Omit<WatchSource<Event>, 'pause' | 'resume'>;
@@ -36,11 +37,6 @@ export interface ViewOptions {
   readonly signal?: AbortSignal | undefined;
 }
 
-interface Waiter {
-  resolve(): void;
-  reject(error: QuorateError): void;
-}
-
 /**
  * A map of documents or instances that stays up to date until it is closed. While the cluster is unreachable, it keeps
  * the last known state.
@@ -48,7 +44,7 @@ interface Waiter {
 export class LiveView<Item extends { readonly revision: number }, Changes extends ChangesEvent = ChangesEvent> {
   private readonly items = new Map<string, Item>();
   private readonly listeners = new Set<(change: ViewChange<Item>) => void>();
-  private readonly waiters: Waiter[] = [];
+  private readonly waiters = new Waiters<void>();
   private state: 'loading' | 'live' | 'closed' = 'loading';
   private latestRevision = 0;
   private failure: QuorateError | undefined;
@@ -127,15 +123,20 @@ export class LiveView<Item extends { readonly revision: number }, Changes extend
 
   /**
    * Resolves once `current` contains the first snapshot.
-   * @throws QuorateError CANCELLED if the view is closed first, or the error that ended the view
+   * @throws QuorateError DEADLINE_EXCEEDED on timeout, CANCELLED if the wait is aborted or the view is closed first, or
+   * the error that ended the view
    */
-  ready(): Promise<void> {
-    if (this.latestRevision > 0) return Promise.resolve();
-    if (this.state === 'closed') return Promise.reject(this.failure ?? cancelled('the view is closed'));
-    return new Promise((resolve, reject) => this.waiters.push({ resolve, reject }));
+  async ready(options?: ReadyOptions): Promise<void> {
+    throwIfAborted(options?.signal);
+    if (this.latestRevision > 0) return;
+    if (this.state === 'closed') throw this.failure ?? cancelled('the view is closed', this.signal);
+    await this.waiters.add(options, (timeoutMs) => `the view was not loaded within ${timeoutMs} ms`);
   }
 
-  /** Calls the listener after every change of `current`. Returns a function that removes the listener. */
+  /**
+   * Calls the listener after every change of `current`. Returns a function that removes the listener. The listener is not
+   * awaited, and the client warns if it throws or rejects.
+   */
   onChange(listener: (change: ViewChange<Item>) => void): () => void {
     this.listeners.add(listener);
     return () => this.listeners.delete(listener);
@@ -178,7 +179,7 @@ export class LiveView<Item extends { readonly revision: number }, Changes extend
     }
     for (const key of gone.keys()) this.items.delete(key);
     this.state = 'live';
-    for (const waiter of this.waiters.splice(0)) waiter.resolve();
+    this.waiters.resolve();
     this.notify(event.revision, updated, [...gone.values()]);
     this.source.acknowledge(event.revision);
   }
@@ -198,14 +199,8 @@ export class LiveView<Item extends { readonly revision: number }, Changes extend
 
   private notify(revision: number, updated: readonly Item[], removed: readonly Item[]): void {
     if (updated.length === 0 && removed.length === 0) return;
-    for (const listener of this.listeners) {
-      try {
-        listener({ revision, updated, removed });
-      } catch (error) {
-        // One failing listener must not affect the view or the other listeners.
-        this.log.error({ error: errorMessage(error) }, 'a view listener threw an error');
-      }
-    }
+    for (const listener of this.listeners)
+      void invoke(this.log, 'a view listener', listener, { revision, updated, removed });
   }
 
   private end(error: QuorateError | undefined): void {
@@ -215,8 +210,8 @@ export class LiveView<Item extends { readonly revision: number }, Changes extend
     this.signal?.removeEventListener('abort', this.onAbort);
     this.source.close();
     this.listeners.clear();
-    if (error) this.log.error({ reason: error.reason, error: error.message }, 'a view stopped because of an error');
-    for (const waiter of this.waiters.splice(0)) waiter.reject(error ?? cancelled('the view was closed'));
+    if (error) warnAboutStop(this.log, 'a view', error, !this.waiters.isEmpty);
+    this.waiters.reject(error ?? cancelled('the view was closed', this.signal));
   }
 }
 

@@ -1,0 +1,75 @@
+/** Calls the application's code, whose exceptions must neither go unnoticed nor end the process. */
+import { inspect, types } from 'node:util';
+import type { Log } from '../base/log.js';
+import { DefaultLog, warn } from './warnings.js';
+
+/** Why a callback failed. */
+export interface CallbackFailure {
+  readonly message: string;
+  readonly stack?: string | undefined;
+}
+
+type Outcome = Promise<CallbackFailure | undefined> | undefined;
+
+/**
+ * Calls a listener, and warns if it throws or its promise is rejected.
+ * @param name completes the sentence "… threw an error"
+ * @returns if the listener returned a promise, one that resolves with its failure, if any
+ */
+export function invoke<Event>(log: Log, name: string, listener: (event: Event) => unknown, event: Event): Outcome {
+  return attempt(log, name, listener, () => listener(event));
+}
+
+/** Like invoke(), for an optional callback that may be a method and use `this`. */
+export function invokeMethod<Name extends string, Args extends unknown[]>(
+  log: Log,
+  owner: { readonly [Key in NoInfer<Name>]?: ((...args: NoInfer<Args>) => unknown) | undefined } | undefined,
+  name: Name,
+  ...args: Args
+): void {
+  const method = owner?.[name];
+  if (method) void attempt(log, `the ${name} callback`, method, () => method.apply(owner, args));
+}
+
+/** Wraps the application's logger, which is called from timers and stream handlers. Its failures are process warnings. */
+export function guardedLog(log: Log): Log {
+  if (log instanceof DefaultLog) return log;
+  const fallback = new DefaultLog();
+  const guard = (level: keyof Log) => (fields: Record<string, unknown>, message: string) =>
+    void attempt(fallback, `log.${level}()`, level, () => log[level](fields, message));
+  return { debug: guard('debug'), info: guard('info'), warn: guard('warn'), error: guard('error') };
+}
+
+/** @param key identifies the callback, so that its warnings are throttled whatever it throws */
+function attempt(log: Log, name: string, key: unknown, call: () => unknown): Outcome {
+  const report = (thrown: unknown): CallbackFailure => {
+    const failure = failureOf(thrown);
+    warn(log, {
+      code: 'QUORATE_CALLBACK_FAILED',
+      level: 'error',
+      message: `${name} threw an error`,
+      fields: { error: failure.message },
+      detail: failure.stack,
+      key,
+    });
+    return failure;
+  };
+  try {
+    const result = call();
+    if (isThenable(result)) return Promise.resolve(result).then(() => undefined, report);
+  } catch (thrown) {
+    report(thrown);
+  }
+  return undefined;
+}
+
+export function isThenable(value: unknown): value is PromiseLike<unknown> {
+  return typeof Object(value).then === 'function';
+}
+
+/** Anything can be thrown, including objects that `String()` rejects. */
+function failureOf(thrown: unknown): CallbackFailure {
+  if (thrown instanceof Error || types.isNativeError(thrown))
+    return { message: String(thrown.message), stack: thrown.stack };
+  return { message: typeof thrown === 'string' ? thrown : inspect(thrown) };
+}
