@@ -1,20 +1,25 @@
 /** Binds configuration documents to a typed, validated value that updates automatically. */
 
-import { setLongTimeout } from '../../base/async/timers.js';
 import { QuorateError } from '../../base/errors.js';
 import type { Log } from '../../base/log.js';
 import { errorMessage } from '../../base/thrown.js';
+import type { HeldBack } from '../../wire/proto/gen/quorate.js';
 import { ageOf, type CacheLabel, mismatchOf, warnAboutCache } from '../cache-label.js';
+import { invoke, isThenable } from '../callbacks.js';
 import { integer, invalidArgument, milliseconds, text } from '../checks.js';
 import type { ConfigSource } from '../config/config-watch.js';
 import type { ConfigDocument } from '../config/document.js';
 import type { Connection } from '../connection/connection.js';
+import { opaque } from '../connection/opaque.js';
 import type { Cancellable } from '../connection/transport.js';
 import { cancelled } from '../errors.js';
+import { type ReadyOptions, throwIfAborted, Waiters } from '../waiters.js';
+import { warn } from '../warnings.js';
 import type { ConfigEvent } from '../watch/events.js';
 import type { WatchSource } from '../watch/resumable-watch.js';
-import { staleMsOf } from '../watch/stalls.js';
-import { type Difference, differences, freeze } from './difference.js';
+import { staleMsOf, warnAboutStop } from '../watch/stalls.js';
+import { AppliedVersions } from './applied-versions.js';
+import { type Difference, differences, freeze, type Validated } from './difference.js';
 import {
   type BindingScope,
   type ConfigIssue,
@@ -36,8 +41,8 @@ import {
   type Settled,
   type ValidationResult,
 } from './publications.js';
-import { rejectedDocumentsOf } from './rejected-documents.js';
-import { redactIssue, type SecretReferences } from './secret-references.js';
+import { rejectedDocumentsOf, withListenerFailures } from './rejected-documents.js';
+import { redactIssue, type SecretReferences, secretIsInvalid } from './secret-references.js';
 import { stableOf } from './stable-documents.js';
 import type { SchemaIssue, StandardSchema } from './standard-schema.js';
 
@@ -115,17 +120,20 @@ export class ConfigBinding<Value> {
   private settling = false;
   private due = false;
   private latestRevision = 0;
-  private applied: { readonly value: Value; readonly source: 'store' | 'file' } | undefined;
-  private fallback: { readonly value: Value } | undefined;
+  private applied: (Validated<Value> & { readonly source: 'store' | 'file' }) | undefined;
+  private readonly versions = new AppliedVersions();
+  /** The documents whose latest version is not valid. */
+  private rejected: readonly HeldBack[] = [];
+  private fallback: Validated<Value> | undefined;
   /** The cache file's label, unless the file is ignored. */
   private label: CacheLabel | undefined;
   private fallbackTimer: Cancellable | undefined;
   private readonly log: Log;
   private readonly file: LocalFile | undefined;
   private readonly fileAfterMs: number;
-  private readonly changeListeners = new Set<(change: BindingChange<Value>) => void>();
+  private readonly changeListeners = new Set<(change: BindingChange<Value>) => unknown>();
   private readonly problemListeners = new Set<(problem: BindingProblem | undefined) => void>();
-  private readonly waiters = new Set<{ resolve(value: Value): void; reject(error: unknown): void }>();
+  private readonly waiters = new Waiters<Value>();
   private currentProblem: BindingProblem | undefined;
   private failure: QuorateError | undefined;
   private closed = false;
@@ -138,6 +146,8 @@ export class ConfigBinding<Value> {
     private readonly options: BindOptions,
     private readonly connection: Connection,
     private readonly secrets?: SecretReferences,
+    // Runs before the first result is reported, if there are no documents. It must not reject.
+    private onEmpty?: () => Promise<void>,
   ) {
     const { file, signal } = options;
     this.log = connection.ring.log;
@@ -195,38 +205,31 @@ export class ConfigBinding<Value> {
    * Resolves with the current value as soon as there is one, from the store or, if the store is too slow, from the
    * cache file.
    * @throws QuorateError CONFIG_INVALID if the initial configuration is invalid and there is no usable cache file,
-   * DEADLINE_EXCEEDED on timeout, CANCELLED if the binding is closed first, or the error that ended the binding
+   * DEADLINE_EXCEEDED on timeout, CANCELLED if the wait is aborted or the binding is closed first, or the error that
+   * ended the binding
    */
-  ready(options?: { readonly timeoutMs?: number | undefined }): Promise<Value> {
-    if (this.applied) return Promise.resolve(this.applied.value);
-    if (this.closed) return Promise.reject(this.failure ?? cancelled('the binding is closed'));
-    if (this.currentProblem) return Promise.reject(this.currentProblem.error);
-    return new Promise((resolve, reject) => {
-      const timeoutMs = options?.timeoutMs == null ? undefined : milliseconds(options.timeoutMs, 'timeoutMs');
-      const waiter = { resolve, reject };
-      this.waiters.add(waiter);
-      if (timeoutMs === undefined) return;
-      const timer = setLongTimeout(() => {
-        this.waiters.delete(waiter);
-        const message = `${scopeName(this.scope)} was not loaded within ${timeoutMs} ms: ${this.connection.startup.cause}`;
-        reject(new QuorateError('DEADLINE_EXCEEDED', message));
-      }, timeoutMs);
-      waiter.resolve = (value) => {
-        timer.cancel();
-        resolve(value);
-      };
-      waiter.reject = (error) => {
-        timer.cancel();
-        reject(error);
-      };
-    });
+  async ready(options?: ReadyOptions): Promise<Value> {
+    throwIfAborted(options?.signal);
+    if (this.applied) return this.applied.value;
+    if (this.closed) throw this.failure ?? cancelled('the binding is closed', this.options.signal);
+    if (this.currentProblem) throw this.currentProblem.error;
+    const { scope, connection } = this;
+    return this.waiters.add(
+      options,
+      (timeoutMs) => `${scopeName(scope)} was not loaded within ${timeoutMs} ms: ${connection.startup.cause}`,
+    );
   }
 
   /**
    * Calls the listener whenever `current` changes, except for the initial value. Returns a function that removes the
    * listener.
+   *
+   * The listener is not awaited. If it throws or rejects, the client warns and `current` keeps the new value. A rejected
+   * promise is also reported to the cluster as a rejection of that version, which stops a canary release.
+   * @example
+   * settings.onChange(({ current, previous }) => console.log(`${previous.limit} is now ${current.limit}`));
    */
-  onChange(listener: (change: BindingChange<Value>) => void): () => void {
+  onChange(listener: (change: BindingChange<Value>) => unknown): () => void {
     this.changeListeners.add(listener);
     return () => this.changeListeners.delete(listener);
   }
@@ -299,7 +302,8 @@ export class ConfigBinding<Value> {
   private async prepareFallback(documents: Documents): Promise<void> {
     const verdict = await this.validate(documents);
     if (!verdict.valid) {
-      this.log.warn(
+      warnAboutCache(
+        this.log,
         { file: this.options.file },
         `ignoring the local cache file: ${this.invalid(verdict.issues).message}`,
       );
@@ -307,7 +311,7 @@ export class ConfigBinding<Value> {
     }
     this.publications.begin(documents);
     this.known = documents;
-    this.fallback = { value: verdict.value };
+    this.fallback = verdict.value;
   }
 
   /** Forgets the documents of a cache file that belongs elsewhere. A value that the program already has stays. */
@@ -335,7 +339,7 @@ export class ConfigBinding<Value> {
       { of: scopeName(this.scope), file: this.options.file, age: this.label && ageOf(this.label), cause },
       'using configuration from the local cache file',
     );
-    this.apply(this.fallback.value, 'file');
+    this.apply(this.fallback, 'file', this.noteVersions());
   }
 
   private onEvent(event: ConfigEvent): void {
@@ -379,15 +383,20 @@ export class ConfigBinding<Value> {
       this.due = false;
       const revision = this.latestRevision;
       for (const publication of this.arrived.splice(0)) this.publications.add(publication);
+      const { onEmpty } = this;
+      this.onEmpty = undefined;
+      if (onEmpty && this.known.size === 0) await onEmpty();
       const settled = await this.publications.settle((documents) => this.validate(documents));
       const value = settled.value ?? (this.secrets && (await this.withNewestSecrets()));
       this.secrets?.sweep();
       if (this.closed) break;
       // Report to the cluster before calling listeners. One may close the binding, and its last report must list the
       // rejection.
-      this.source.reporter?.setRejected(rejectedDocumentsOf(this.scope, this.publications, settled.issues));
+      const changed = value ? this.noteVersions() : [];
+      this.rejected = rejectedDocumentsOf(this.scope, this.publications, settled.issues);
+      this.reportRejections();
       this.source.acknowledge(revision);
-      this.onSettled({ ...settled, value });
+      this.onSettled({ ...settled, value }, changed);
     }
     this.settling = false;
   }
@@ -395,16 +404,16 @@ export class ConfigBinding<Value> {
   /**
    * Revalidates the applied documents, so that they pick up changed secrets even while newer documents are rejected.
    */
-  private async withNewestSecrets(): Promise<{ readonly of: Value } | undefined> {
+  private async withNewestSecrets(): Promise<{ readonly of: Validated<Value> } | undefined> {
     const { applied } = this.publications;
     const verdict = applied && (await this.validate(applied));
     return verdict?.valid ? { of: verdict.value } : undefined;
   }
 
-  private async validate(documents: Documents): Promise<ValidationResult<Value, ConfigIssue>> {
-    const { value, issues } = readTree(this.scope, documents, this.options.parse ?? parseByContentType);
+  private async validate(documents: Documents): Promise<ValidationResult<Validated<Value>, ConfigIssue>> {
+    const { value, issues } = readTree(this.scope, documents, this.parse);
     if (issues.length > 0) return { valid: false, issues };
-    const rejected = (found: readonly SchemaIssue[]): ValidationResult<Value, ConfigIssue> => ({
+    const rejected = (found: readonly SchemaIssue[]): ValidationResult<never, ConfigIssue> => ({
       valid: false,
       issues: found.map((issue) => configIssue(this.scope, documents, issue, value)),
     });
@@ -414,7 +423,7 @@ export class ConfigBinding<Value> {
       const result = await this.schema['~standard'].validate(filled.value);
       if (result.issues) return rejected(result.issues.map((issue) => redactIssue(issue, filled.paths)));
       this.secrets?.accept();
-      return { valid: true, value: result.value };
+      return { valid: true, value: { value: result.value, input: filled.value } };
     } catch (error) {
       return {
         valid: false,
@@ -423,16 +432,16 @@ export class ConfigBinding<Value> {
     }
   }
 
-  private onSettled({ value, issues }: Settled<Value, ConfigIssue>): void {
+  private onSettled({ value, issues }: Settled<Validated<Value>, ConfigIssue>, changed: readonly string[]): void {
     const before = this.currentProblem;
     if (issues.length === 0) this.currentProblem = undefined;
     if (value) {
       // A listener may close the client, which waits only for the writes that have started.
       this.save();
-      this.apply(value.of, 'store');
+      this.apply(value.of, 'store', changed);
     }
     if (issues.length === 0) {
-      if (before) this.notify(this.problemListeners, undefined);
+      if (before) this.notifyProblem();
       return;
     }
     this.fallBack('the published configuration is invalid');
@@ -441,9 +450,16 @@ export class ConfigBinding<Value> {
     const error = this.invalid(issues);
     this.currentProblem = { error, issues, heldBack };
     if (error.message === before?.error.message && heldBack.join() === before.heldBack.join()) return;
-    this.log.error({ reason: error.reason, heldBack }, error.message);
-    this.notify(this.problemListeners, this.currentProblem);
-    for (const waiter of this.takeWaiters()) waiter.reject(error);
+    warn(this.log, {
+      code: 'QUORATE_CONFIG_INVALID',
+      level: 'error',
+      message: error.message,
+      fields: { reason: error.reason, heldBack },
+      text: error.message,
+      isHandled: this.problemListeners.size > 0 || !this.waiters.isEmpty,
+    });
+    this.notifyProblem();
+    this.waiters.reject(error);
   }
 
   private save(): void {
@@ -457,42 +473,56 @@ export class ConfigBinding<Value> {
     this.connection.finishBeforeClose(this.file.settled());
   }
 
-  private apply(value: Value, source: 'store' | 'file'): void {
+  /** Records the versions behind a new value, and returns the names of the documents that have new content. */
+  private noteVersions(): string[] {
+    return this.versions.update(this.publications.applied?.values() ?? [], this.secrets?.applied ?? []);
+  }
+
+  private reportRejections(): void {
+    const { failures } = this.versions;
+    this.source.reporter?.setRejected(
+      withListenerFailures(this.rejected, this.scope, this.publications.applied, failures),
+    );
+    this.secrets?.setFailures(failures);
+  }
+
+  /** @param changed the names of the documents that have new content */
+  private apply(validated: Validated<Value>, source: 'store' | 'file', changed: readonly string[]): void {
     this.fallbackTimer?.cancel();
     const before = this.applied;
-    const found = before ? differences(before.value, value) : [];
-    if (before && found.length === 0) {
-      this.applied = { value: before.value, source };
-      return;
-    }
+    const found = before ? differences(before, validated, changed.length > 0) : [];
+    const { value } = before && found.length === 0 ? before : validated;
+    // The input may hold secrets that the schema's output hides.
+    this.applied = opaque({ value, input: validated.input, source });
+    if (before && found.length === 0) return;
     freeze(value);
-    this.applied = { value, source };
-    for (const waiter of this.takeWaiters()) waiter.resolve(value);
-    if (before)
-      this.notify(this.changeListeners, {
-        current: value,
-        previous: before.value,
-        differences: found,
-        revision: this.latestRevision,
-      });
-  }
-
-  private takeWaiters(): { resolve(value: Value): void; reject(error: unknown): void }[] {
-    const waiters = [...this.waiters];
-    this.waiters.clear();
-    return waiters;
-  }
-
-  private notify<Event>(listeners: ReadonlySet<(event: Event) => void>, told: Event): void {
-    for (const listener of listeners) {
-      try {
-        listener(told);
-      } catch (error) {
-        // One failing listener must not affect the binding or the other listeners.
-        this.log.error({ error: errorMessage(error) }, 'a binding listener threw an error');
-      }
+    this.waiters.resolve(value);
+    if (!before) return;
+    const change = { current: value, previous: before.value, differences: found, revision: this.latestRevision };
+    for (const listener of this.changeListeners) {
+      const outcome = this.call('an onChange listener', listener, change);
+      if (outcome !== undefined)
+        void this.versions.follow(changed, outcome).then((hasFailed) => hasFailed && this.reportRejections());
     }
   }
+
+  private notifyProblem(): void {
+    for (const listener of this.problemListeners)
+      void this.call('an onProblem listener', listener, this.currentProblem);
+  }
+
+  private call<Event>(name: string, callback: (event: Event) => unknown, event: Event) {
+    return invoke(this.log, `${name} of the binding ${scopeName(this.scope)}`, callback, event);
+  }
+
+  /** A parser's exception makes a document invalid. Its promise is not awaited, so a rejection is only reported. */
+  private readonly parse: ParseDocument = (document) => {
+    const parsed = (this.options.parse ?? parseByContentType)(document);
+    if (!isThenable(parsed)) return parsed;
+    const outcome = document.secret ? parsed.then(undefined, () => Promise.reject(secretIsInvalid)) : parsed;
+    void this.call('the parser', (promise) => promise, outcome);
+    return parsed;
+  };
 
   private invalid(issues: readonly ConfigIssue[]): QuorateError {
     const event = issues.slice(0, maxListedIssues).map((issue) => issueText(this.scope, issue));
@@ -512,7 +542,7 @@ export class ConfigBinding<Value> {
     this.secrets?.close();
     this.changeListeners.clear();
     this.problemListeners.clear();
-    if (error) this.log.error({ reason: error.reason, error: error.message }, 'a binding stopped because of an error');
-    for (const waiter of this.takeWaiters()) waiter.reject(error ?? cancelled('the binding was closed'));
+    if (error) warnAboutStop(this.log, 'a binding', error, !this.waiters.isEmpty);
+    this.waiters.reject(error ?? cancelled('the binding was closed', this.options.signal));
   }
 }

@@ -1,5 +1,7 @@
 /** Computes the differences between two values of a binding. */
-import { isDeepStrictEqual } from 'node:util';
+
+import { isDeepStrictEqual, types } from 'node:util';
+import { valueAt } from './document-tree.js';
 
 /** One property that differs between two values of a binding. */
 export interface Difference {
@@ -12,20 +14,70 @@ export interface Difference {
   readonly after: unknown;
 }
 
+/** A binding's value, and the parsed documents from which the schema made it. */
+export interface Validated<Value = unknown> {
+  readonly value: Value;
+  readonly input: unknown;
+}
+
+/** A difference, or a pair of values that look equal but may not be. */
+interface Candidate extends Difference {
+  readonly isHidden?: true;
+}
+
 /**
  * Returns the differences, sorted by property name. Recurses into plain objects; arrays and other values are compared
  * as a whole.
+ *
+ * A value with hidden state, such as a `net.BlockList`, looks equal to any other of its class. It counts as changed if its
+ * input has. Because a schema can build it from any part of the input, it also does if nothing else explains new content.
  */
-export function differences(before: unknown, after: unknown, path: readonly string[] = []): Difference[] {
-  if (!isPlain(before) || !isPlain(after))
-    return isDeepStrictEqual(before, after) ? [] : [{ kind: 'changed', path, before, after }];
+export function differences(before: Validated, after: Validated, hasNewContent: boolean): Difference[] {
+  const candidates = compare(before.value, after.value, []).filter(({ isHidden }) => hasNewContent || !isHidden);
+  const found = candidates.filter(
+    ({ isHidden, path }) => !isHidden || !isSameInput(valueAt(before.input, path), valueAt(after.input, path)),
+  );
+  return (found.length > 0 ? found : candidates).map(({ isHidden: _, ...difference }) => difference);
+}
+
+function compare(before: unknown, after: unknown, path: readonly string[]): Candidate[] {
+  if (Object.is(before, after)) return [];
+  const changed = { kind: 'changed', path, before, after } as const;
+  if (!isPlain(before) || !isPlain(after)) {
+    if (!isDeepStrictEqual(before, after)) return [changed];
+    return isVisible(before) && isVisible(after) ? [] : [{ ...changed, isHidden: true }];
+  }
   const names = [...new Set([...Object.keys(before), ...Object.keys(after)])].sort();
-  return names.flatMap((name): Difference[] => {
+  const found = names.flatMap((name): Candidate[] => {
     const at = [...path, name];
     if (!Object.hasOwn(before, name)) return [{ kind: 'added', path: at, before: undefined, after: after[name] }];
     if (!Object.hasOwn(after, name)) return [{ kind: 'removed', path: at, before: before[name], after: undefined }];
-    return differences(before[name], after[name], at);
+    return compare(before[name], after[name], at);
   });
+  const mayHideChange = found.length === 0 && (hidesProperties(before) || hidesProperties(after));
+  return mayHideChange ? [{ ...changed, isHidden: true }] : found;
+}
+
+function isSameInput(before: unknown, after: unknown): boolean {
+  return before !== undefined && compare(before, after, []).length === 0;
+}
+
+/** Returns true if a comparison sees all of a value's state. An instance of any other class may have private fields. */
+function isVisible(value: unknown, seen = new Set<unknown>()): boolean {
+  if (typeof value !== 'object' || value === null || seen.has(value)) return true;
+  seen.add(value);
+  const prototype: unknown = Object.getPrototypeOf(value);
+  if (types.isTypedArray(value) || prototype === Date.prototype || prototype === RegExp.prototype) return true;
+  const isCollection = prototype === Array.prototype || prototype === Map.prototype || prototype === Set.prototype;
+  if (!(isCollection || isPlain(value)) || hidesProperties(value)) return false;
+  const parts = value instanceof Map || value instanceof Set ? [...value] : Object.values(value);
+  return parts.every((part) => isVisible(part, seen));
+}
+
+/** Returns true for a proxy, or an object with symbols or non-enumerable properties. */
+function hidesProperties(value: object): boolean {
+  const listed = Object.keys(value).length + (Array.isArray(value) ? 1 : 0);
+  return types.isProxy(value) || Reflect.ownKeys(value).length > listed;
 }
 
 /** Deeply freezes plain objects and arrays. Other objects that a schema created are left mutable. */

@@ -115,7 +115,7 @@ export function configIssue(scope: BindingScope, documents: Documents, issue: Sc
   return about(undefined, path);
 }
 
-function valueAt(tree: unknown, path: readonly string[]): unknown {
+export function valueAt(tree: unknown, path: readonly string[]): unknown {
   return path.reduce((value, key) => Object.getOwnPropertyDescriptor(value ?? {}, key)?.value, tree);
 }
 

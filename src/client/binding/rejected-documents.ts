@@ -1,6 +1,6 @@
 import { limits } from '../../base/limits.js';
 import type { HeldBack } from '../../wire/proto/gen/quorate.js';
-import type { BindingScope, ConfigIssue } from './document-tree.js';
+import { type BindingScope, type ConfigIssue, type Documents, scopeName } from './document-tree.js';
 import type { Publications } from './publications.js';
 
 /**
@@ -21,9 +21,30 @@ export function rejectedDocumentsOf(
     const text = own
       .map(({ path, message }) => (path.length > 0 ? `${path.join('.')}: ${message}` : message))
       .join('; ');
-    const reason = (text || 'it makes the combined configuration invalid').slice(0, limits.labelLength);
-    // Replace control characters, and lone surrogates left by truncation, which would exceed the size limit once
-    // encoded.
-    return { key, version: applied?.get(key)?.version ?? 0, reason: reason.replace(/[\p{Cc}\p{Cs}]/gu, ' ') };
+    return rejection(key, applied, text || 'it makes the combined configuration invalid');
   });
+}
+
+/**
+ * Adds the applied documents whose listener has failed.
+ * @param failures the reasons by document name
+ */
+export function withListenerFailures(
+  rejected: readonly HeldBack[],
+  scope: BindingScope,
+  applied: Documents | undefined,
+  failures: ReadonlyMap<string, string>,
+): HeldBack[] {
+  const failed = [...failures].flatMap(([name, reason]) => {
+    const key = name.slice(scope.namespace.length + 1);
+    const isBound = 'key' in scope ? name === scopeName(scope) : name.startsWith(scopeName(scope));
+    return isBound && !rejected.some((each) => each.key === key) ? [rejection(key, applied, reason)] : [];
+  });
+  return [...rejected, ...failed].slice(0, limits.rejectedDocuments);
+}
+
+function rejection(key: string, applied: Documents | undefined, text: string): HeldBack {
+  // Replace control characters, and lone surrogates left by truncation, which would exceed the size limit once encoded.
+  const reason = text.slice(0, limits.labelLength).replace(/[\p{Cc}\p{Cs}]/gu, ' ');
+  return { key, version: applied?.get(key)?.version ?? 0, reason };
 }

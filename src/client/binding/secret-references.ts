@@ -54,6 +54,11 @@ export class SecretReferences {
     return [...this.followed.values()].find(({ stall }) => stall)?.stall;
   }
 
+  /** The versions of the secrets in the last accepted value. */
+  get applied(): ConfigDocument[] {
+    return [...this.followed.values()].flatMap(({ applied }) => applied ?? []);
+  }
+
   /** Returns a copy of the value in which each reference is replaced by the secret's text. */
   async resolve(value: unknown): Promise<Resolved> {
     const names = new Set<string>();
@@ -89,6 +94,11 @@ export class SecretReferences {
   /** Forwards request counts, so that canary analysis also works for releases of secrets. */
   count(calls: number, errors: number): void {
     for (const { source } of this.followed.values()) source.reporter.count(calls, errors);
+  }
+
+  /** Reports the applied secrets whose listener has failed, with the reasons by document name. */
+  setFailures(failures: ReadonlyMap<string, string>): void {
+    for (const [name, secret] of this.followed) secret.setListenerFailure(failures.get(name));
   }
 
   /** Reports the applied versions to the cluster and stops watching secrets that are no longer referenced. */
@@ -137,11 +147,13 @@ interface State {
 class WatchedSecret {
   failure: Error | undefined;
   stall: QuorateError | undefined;
+  applied: ConfigDocument | undefined;
   /** Resolves once the first snapshot or an error has arrived. */
   readonly loaded: Promise<void>;
   private newest: State = { revision: 0 };
   private validated = this.newest;
-  private applied: ConfigDocument | undefined;
+  private isInvalid = false;
+  private listenerFailure: string | undefined;
   private onFirst: (() => void) | undefined;
 
   constructor(
@@ -192,11 +204,20 @@ class WatchedSecret {
 
   report(): void {
     const { source, validated, applied } = this;
-    const isRejected = applied && applied.version !== validated.document?.version;
-    source.reporter.setRejected(
-      isRejected ? [{ key: applied.key, version: applied.version, reason: secretIsInvalid }] : [],
-    );
+    this.isInvalid = applied !== undefined && applied.version !== validated.document?.version;
+    this.reportRejection();
     source.acknowledge(validated.revision);
+  }
+
+  setListenerFailure(reason: string | undefined): void {
+    this.listenerFailure = reason;
+    this.reportRejection();
+  }
+
+  private reportRejection(): void {
+    const { applied } = this;
+    const reason = this.isInvalid ? secretIsInvalid : this.listenerFailure;
+    this.source.reporter.setRejected(applied && reason ? [{ key: applied.key, version: applied.version, reason }] : []);
   }
 
   close(): void {

@@ -27,6 +27,7 @@ import { type Content, content, invalidArgument, jsonContent, list, text } from 
 import type { Connection } from '../connection/connection.js';
 import { readMessage } from '../connection/read.js';
 import type { CallOptions, Input, ReadOptions } from '../options.js';
+import { warnAboutUsage } from '../warnings.js';
 import type { ConfigChangesEvent, ConfigEvent, WatchOptions } from '../watch/events.js';
 import { LiveView, type ViewOptions } from '../watch/view.js';
 import { Watch } from '../watch/watch.js';
@@ -184,7 +185,12 @@ export class ConfigClient {
     this.schemas = new SchemaClient(connection);
   }
 
-  /** Reads the latest or a specific version of a document. Returns undefined if it does not exist. */
+  /**
+   * Reads the latest or a specific version of a document. Returns undefined if it does not exist.
+   * @example
+   * const doc = await quorate.config.get('shop/db/url');
+   * console.log(doc?.text() ?? 'not set');
+   */
   async get(name: DocumentName, options?: GetOptions): Promise<ConfigDocument | undefined> {
     const ref = parseDocumentName(name);
     if (!ref) return rejectInvalidName(name);
@@ -204,6 +210,10 @@ export class ConfigClient {
    * Publishes a document. Strings are stored as UTF-8, bytes as they are, and other objects as JSON.
    * @throws TypeError for any other value, such as a number. Use `String(5)` or `putJson` instead.
    * @throws QuorateError VERSION_MISMATCH, INVALID_NAME, INVALID_KEY, VALUE_TOO_LARGE
+   * @example
+   * // Fails with VERSION_MISMATCH if someone else writes in between.
+   * const doc = await quorate.config.get('shop/counter');
+   * await quorate.config.put('shop/counter', String(Number(doc?.text() ?? 0) + 1), { ifVersion: doc?.version ?? 0 });
    */
   async put(name: DocumentName, value: DocumentValue, options?: PutOptions): Promise<Published> {
     return this.putContent(name, content(value, options?.contentType, 'value'), options);
@@ -343,7 +353,11 @@ export class ConfigClient {
     return this.connection.unary(procedures.namespaces, { read: readMessage(options) }, options);
   }
 
-  /** Iterates over the documents in a namespace in key order, as of one revision. Pages are fetched on demand. */
+  /**
+   * Iterates over the documents in a namespace in key order, as of one revision. Pages are fetched on demand.
+   * @example
+   * for await (const doc of quorate.config.list('shop', { prefix: 'db/' })) console.log(doc.key, doc.text());
+   */
   async *list(namespace: string, options?: ListOptions): AsyncGenerator<ConfigDocument, void, undefined> {
     // Use the same consumer identity for all pages. Otherwise the listing could include only part of a release.
     const consumer = this.connection.consumer.message(namespace, options);
@@ -487,12 +501,22 @@ export class ConfigClient {
    * Watches a document, a prefix or a namespace. Yields a snapshot, then the changes in order and without duplicates,
    * even across failovers. An event marked `conflated` or `resync` skips intermediate values. The watch starts when it
    * is iterated. It ends on `break`, when its signal is aborted, or when it or the client is closed.
+   * @example
+   * for await (const event of quorate.config.watch({ namespace: 'shop', prefix: 'db/' })) {
+   *   if (event.kind !== 'progress') for (const doc of event.items) console.log(doc.key, doc.deleted || doc.text());
+   * }
    */
   watch(options: ConfigWatchOptions): Watch<ConfigEvent> {
     return new Watch(new ConfigSource(this.connection, options), options);
   }
 
-  /** Returns a map of the selected documents by key, which updates automatically. */
+  /**
+   * Returns a map of the selected documents by key, which updates automatically.
+   * @example
+   * const view = quorate.config.view({ namespace: 'shop', prefix: 'db/' });
+   * await view.ready();
+   * console.log(view.current.get('db/url')?.text());
+   */
   view(selection: ConfigSelection, options?: ViewOptions): ConfigView {
     const { log } = this.connection.ring;
     return new LiveView(new ConfigSource(this.connection, selection), configViewModel, log, options?.signal);
@@ -515,6 +539,10 @@ export class ConfigClient {
    * @param at A prefix or `{ key }`. Documents under a prefix form one object, in which slashes in keys become nesting.
    * `app` and `app/` both select the keys below `app/`, and an empty string selects the whole namespace. `{ key }`
    * binds the value of one document, which is undefined while it does not exist.
+   * @example
+   * const settings = quorate.config.bind('shop', { key: 'app.json' }, z.object({ limit: z.number() }));
+   * await settings.ready({ signal: AbortSignal.timeout(30_000) });
+   * console.log(settings.current.limit);
    */
   bind<Schema extends StandardSchema>(
     namespace: string,
@@ -528,7 +556,24 @@ export class ConfigClient {
     const secrets = this.referencesOf(options);
     const typed = schema as StandardSchema<unknown, SchemaOutput<Schema>>;
     const source = new ConfigSource(this.connection, scope, { isBound: true });
-    return new ConfigBinding(source, scope, typed, options, this.connection, secrets);
+    const mayBeKey = typeof at === 'string' && at !== '' && !at.endsWith('/');
+    const onEmpty = mayBeKey ? () => this.warnIfDocument(namespace, at) : undefined;
+    return new ConfigBinding(source, scope, typed, options, this.connection, secrets, onEmpty);
+  }
+
+  /** Unlike a read, this listing is never denied, and does not fetch a secret. */
+  private async warnIfDocument(namespace: string, key: string): Promise<void> {
+    const { log, tuning } = this.connection.ring;
+    const listing = { prefix: key, pageSize: 1, keysOnly: true, readableOnly: true, stable: true };
+    const options = { ...listing, consistency: 'serializable', timeoutMs: tuning.hedgeAfterMs } as const;
+    const page = await this.listPage(namespace, options).catch(() => undefined);
+    if (page?.documents[0]?.key !== key) return;
+    warnAboutUsage(
+      log,
+      `config.bind() takes '${key}' as the prefix ${namespace}/${key}/, which is empty; to bind the document ${namespace}/${key}, pass { key: '${key}' }`,
+    );
+    // Node.js prints a warning in the next tick, and the rejection of ready() may end the process before that.
+    await new Promise((resolve) => process.nextTick(resolve));
   }
 
   private referencesOf({ secrets, file }: BindOptions): SecretReferences | undefined {

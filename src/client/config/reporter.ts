@@ -3,6 +3,7 @@
  * watch.
  */
 
+import { isDeepStrictEqual } from 'node:util';
 import { setLongTimeout, type Timer } from '../../base/async/timers.js';
 import { type CallCounts, sumOfCounts } from '../../base/documents/outcomes.js';
 import { limits } from '../../base/limits.js';
@@ -83,8 +84,9 @@ export class Reporter implements Feedback {
     this.latestRevision = revision;
   }
 
-  /** Sets the rejected documents to include in the next report. */
+  /** Sets the rejected documents, and reports them if they have changed. */
   setRejected(heldBack: HeldBack[]): void {
+    if (!isDeepStrictEqual(heldBack, this.heldBack)) this.sendSoon();
     this.heldBack = heldBack;
   }
 

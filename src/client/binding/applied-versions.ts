@@ -1,0 +1,64 @@
+/** Tracks which documents each change of a binding came from, so that a listener's failure is blamed only on those. */
+import type { CallbackFailure } from '../callbacks.js';
+import type { ConfigDocument } from '../config/document.js';
+
+/** A change whose listener is still running, or has failed. */
+interface Change {
+  readonly names: readonly string[];
+  reason?: string;
+}
+
+/** Documents by their full name. */
+type Named = ReadonlyMap<string, ConfigDocument>;
+
+export class AppliedVersions {
+  private documents: Named = new Map();
+  private secrets: Named = new Map();
+  private readonly changes = new Set<Change>();
+
+  /** The reasons by document name. A failure lasts until one of the documents of its change has new content. */
+  get failures(): ReadonlyMap<string, string> {
+    return new Map(
+      [...this.changes].flatMap(({ names, reason }) => (reason ? names.map((name) => [name, reason] as const) : [])),
+    );
+  }
+
+  /** Records the documents and referenced secrets of a new value. Returns the names of those with new content. */
+  update(documents: Iterable<ConfigDocument>, secrets: Iterable<ConfigDocument>): string[] {
+    const [before, secretsBefore] = [this.documents, this.secrets];
+    [this.documents, this.secrets] = [byName(documents), byName(secrets)];
+    const changed = new Set([
+      ...changedNames(before, this.documents),
+      // If a secret is added or removed, the change is in the document that references it.
+      ...changedNames(secretsBefore, this.secrets).filter((name) => secretsBefore.has(name) && this.secrets.has(name)),
+    ]);
+    for (const change of this.changes) if (change.names.some((name) => changed.has(name))) this.changes.delete(change);
+    return [...changed];
+  }
+
+  /** Follows a listener's promise. Resolves with true if it failed while its documents were still applied. */
+  async follow(names: readonly string[], outcome: Promise<CallbackFailure | undefined>): Promise<boolean> {
+    if (names.length === 0) return false;
+    const change: Change = { names };
+    // Everyone who may read a document sees the reason, and the message may quote a secret.
+    const hasSecrets = this.secrets.size > 0 || [...this.documents.values()].some(({ secret }) => secret);
+    this.changes.add(change);
+    const failure = await outcome;
+    if (failure) change.reason = `an onChange listener failed${hasSecrets ? '' : `: ${failure.message}`}`;
+    else this.changes.delete(change);
+    return this.changes.has(change);
+  }
+}
+
+function byName(documents: Iterable<ConfigDocument>): Named {
+  return new Map(Array.from(documents, (document) => [document.name, document]));
+}
+
+function changedNames(before: Named, after: Named): string[] {
+  return [...new Set([...before.keys(), ...after.keys()])].filter((name) => {
+    const [was, is] = [before.get(name), after.get(name)];
+    return (
+      was !== is && !(was && is && was.contentType === is.contentType && Buffer.compare(was.value, is.value) === 0)
+    );
+  });
+}
