@@ -6,6 +6,7 @@ import { milliseconds } from '../checks.js';
 import type { Connection } from '../connection/connection.js';
 import { afterProgress } from '../errors.js';
 import type { CallOptions } from '../options.js';
+import { throwIfAborted } from '../waiters.js';
 import type { InstanceRef } from './instance.js';
 
 /** Options for draining an instance. */
@@ -100,7 +101,10 @@ export async function drain(
     const commitMs = firstAt - startedAt - firstMs;
     const cachedUntil = Math.min(firstAt + (first.remainingMs ?? 0), deadline);
     const shortfallMs = Math.min(commitMs, cachedUntil - performance.now());
-    if (!drained.remainingMs && shortfallMs > 0) await pause(shortfallMs, signal);
+    if (!drained.remainingMs && shortfallMs > 0) {
+      await pause(shortfallMs, signal);
+      throwIfAborted(signal);
+    }
   }
   if (!drained.remainingMs || options.waitMs !== undefined || options.timeoutMs !== undefined) return drained;
   return waitOn(restOfDrainMs(drained.remainingMs), connection.nextRequestId());

@@ -75,8 +75,9 @@ it('keeps all of its time once it is acknowledged, on one member and as one writ
   expect(new Set(received.map(({ member, request }) => `${member} ${request.requestId}`)).size).toBe(1);
 });
 
-it('counts the lifetime of caches from the commit, however slow that was', async () => {
-  const outcome = drain();
+/** Starts a drain whose commit is slow, and returns once the member's part is over. */
+async function afterSlowCommit(options?: DrainOptions) {
+  const outcome = drain(options);
   await respondAfterWait(0, { remainingMs: 5_000 }, 1_200);
   const { call } = await arrival(1);
   // The member counts from the timestamp of the first request.
@@ -85,8 +86,20 @@ it('counts the lifetime of caches from the commit, however slow that was', async
   call.respond({});
   await until('it waits on', () => outcome.drained ?? timers.mock.calls.some(([, ms]) => ms === 1_200));
   timers.mockRestore();
+  return outcome;
+}
+
+it('counts the lifetime of caches from the commit, however slow that was', async () => {
+  const outcome = await afterSlowCommit();
   expect(outcome.drained).toBeUndefined();
   await untilWithin(1_200, 'it ends', () => outcome.drained !== undefined);
+});
+
+it('does not report success if it is aborted while caches may still list the instance', async () => {
+  const controller = new AbortController();
+  const outcome = await afterSlowCommit({ signal: controller.signal });
+  controller.abort();
+  expect(await until('it ends', () => outcome.error ?? outcome.drained)).toMatchObject({ reason: 'CANCELLED' });
 });
 
 it('does not report a rejection once the instance is DRAINING', async () => {
