@@ -1,5 +1,6 @@
 /** The published types, as a strict project with an old `lib` sees them. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { clientReference } from '../../tools/reference/client.js';
 import { UserProject } from '../docs/user-project.js';
 import { freePort } from '../support/ports.js';
 
@@ -62,6 +63,17 @@ async function main() {
 console.log(await reason((await main()).config.get('p/k')));
 `;
 
+/** The `@example`s of the reference, each in a block of its own. */
+const examples = [
+  ...clientReference().matchAll(/\* @example\n((?: +\* .*\n)+)|^Example:\n\n```typescript\n([^`]+)/gm),
+].map(([, member, top]) => `{\n${top ?? member?.replace(/^ +\* /gm, '')}}`);
+const examplePrelude = `
+import { connect, isUsable, type ConfigBinding, type QuorateClient, ServicePicker, type StandardSchema } from 'quorate';
+declare const quorate: QuorateClient;
+declare const settings: ConfigBinding<{ limit: number }>;
+declare const z: { number(): number; object<Shape>(shape: Shape): StandardSchema<unknown, Shape> };
+`;
+
 let project: UserProject;
 beforeAll(async () => {
   project = await UserProject.make({
@@ -74,10 +86,14 @@ beforeAll(async () => {
 });
 afterAll(() => project?.remove());
 
-test('options accept undefined, and `await using` closes whatever has close()', async () => {
-  await project.compile(
-    new Map(Object.entries({ options, using: using.replace('ENDPOINT', `127.0.0.1:${await freePort()}`) })),
-  );
+test('options accept undefined, the examples compile, and `await using` closes whatever has close()', async () => {
+  expect(examples.length).toBeGreaterThanOrEqual(10);
+  const programs = {
+    options,
+    examples: examplePrelude + examples.join('\n'),
+    using: using.replace('ENDPOINT', `127.0.0.1:${await freePort()}`),
+  };
+  await project.compile(new Map(Object.entries(programs)));
   expect(await project.run('using')).toEqual({
     stdout: 'CANCELLED CANCELLED CANCELLED CANCELLED true closed\nCANCELLED\n',
     stderr: '',

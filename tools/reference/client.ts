@@ -67,7 +67,9 @@ function section({ name, comment, code }: Declaration): string[] {
   const visible = code.replace(memberPattern, (member, doc = '', signature = '') =>
     /^(private|protected|#private)/.test(signature) || doc.includes('@internal') ? '' : member,
   );
-  const paragraphs = docText(comment).split(/\n\n|\n(?=@)/);
+  const [text = '', ...examples] = docText(comment).split(/^@example\n/m);
+  const paragraphs = text.split(/\n\n|\n(?=@)/);
   const description = comment.includes('```') ? [docText(comment).trim()] : paragraphs.map(prose);
-  return [`### ${name}`, ...description, codeBlock('typescript', visible)];
+  const exampleBlocks = examples.flatMap((example) => ['Example:', codeBlock('typescript', example)]);
+  return [`### ${name}`, ...description, codeBlock('typescript', visible), ...exampleBlocks];
 }
