@@ -722,17 +722,6 @@ export class QuorateError extends Error {
   override readonly name = 'QuorateError';
   readonly code: Code;
 
-  // A declared `Symbol.hasInstance` would change how TypeScript narrows subclasses.
-  static {
-    Object.defineProperty(QuorateError.prototype, brand, { value: true });
-    Object.defineProperty(QuorateError, Symbol.hasInstance, {
-      value(this: unknown, value: unknown): boolean {
-        if (this !== QuorateError) return Function.prototype[Symbol.hasInstance].call(this, value);
-        return typeof value === 'object' && value !== null && brand in value;
-      },
-    });
-  }
-
   /**
    * @param reason the stable identifier that programs branch on
    * @param message a human-readable description of the problem, including the offending value
@@ -748,6 +737,16 @@ export class QuorateError extends Error {
     this.code = reasons[reason];
   }
 }
+
+// These stay outside the class. A declared `Symbol.hasInstance` would change how TypeScript narrows subclasses, and esbuild
+// renames a class that refers to itself.
+Object.defineProperty(QuorateError.prototype, brand, { value: true });
+Object.defineProperty(QuorateError, Symbol.hasInstance, {
+  value(this: unknown, value: unknown): boolean {
+    if (this !== QuorateError) return Function.prototype[Symbol.hasInstance].call(this, value);
+    return typeof value === 'object' && value !== null && brand in value;
+  },
+});
 
 /** An environment failure (disk, port, settings). The process prints the message and exits with `exitCode`. */
 export class FatalError extends Error {
