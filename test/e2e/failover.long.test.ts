@@ -3,7 +3,6 @@ import { TestCluster } from '../support/cluster.js';
 import { expectEqualStates } from '../support/equal-states.js';
 import { until } from '../support/until.js';
 import { Workload } from '../support/workload.js';
-import { writeWhile } from './write-while.js';
 
 describe('with fifty concurrent writers, when the leader', () => {
   let cluster: TestCluster;
@@ -13,9 +12,18 @@ describe('with fifty concurrent writers, when the leader', () => {
   afterEach(() => cluster.stop());
 
   it('is stopped gracefully, no request fails and every acknowledged write is applied once', async () => {
-    const load = await writeWhile(cluster, async (leader) => {
+    const leader = await cluster.leader();
+    const clients = cluster.others(leader).map((name) => cluster.client(name));
+    const load = new Workload(clients, 50);
+    try {
+      await until('writes flow', () => load.acknowledged > 500);
       expect(await cluster.signal(leader, 'SIGTERM')).toBe(0);
-    });
+      const before = load.acknowledged;
+      await until('writes flow again', () => load.acknowledged > before + 500);
+    } finally {
+      await load.stop();
+    }
+    expect(await load.violations(cluster.client(...cluster.others(leader)))).toEqual([]);
     expect(load.failures).toEqual([]);
   });
 

@@ -42,6 +42,11 @@ export class Workload {
     return this.ackedAt.length;
   }
 
+  /** The names of the documents whose creation was acknowledged. */
+  get created(): string[] {
+    return [...this.appended];
+  }
+
   private async count(client: QuorateClient, name: string): Promise<void> {
     for (; this.running; await delay(restMs)) {
       const before = await this.attempt(() => client.config.get(name, { timeoutMs: this.timeoutMs }));
