@@ -38,7 +38,9 @@ export default defineConfig({
     setupFiles: [
       ...(process.env.QUORATE_CPU_FILE ? ['test/support/record-cpu-time.ts'] : []),
       'test/support/starvation-notes.ts',
+      'test/support/warning-notes.ts',
     ],
+    reporters: ['./test/support/failure-reporter.ts', ...(process.env.GITHUB_ACTIONS ? ['github-actions'] : [])],
     env: {
       // A developer's current context must not point the tests' commands at a real cluster.
       QUORATE_CONTEXT: '',
