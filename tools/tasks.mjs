@@ -52,7 +52,7 @@ const tasks = {
       [...ts('test/chaos/main.ts'), '--planted'],
     ],
     twin: [
-      'A state machine that restarts before each of 200,000 random entries behaves like one that never does (10 min)',
+      'A state machine that restarts before each of 200,000 random entries behaves like one that never does (17 min)',
       { tier: 'soak', reads: ['src'] },
       ts('test/core/machine/twin/main.ts'),
     ],
