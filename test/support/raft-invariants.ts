@@ -115,7 +115,8 @@ export function checkStep(before: Observation, after: Observation): void {
   assert(after.delivered >= before.delivered, 'an entry was delivered twice');
   assert(after.lastIndex >= before.commit, 'committed entries were lost');
   assert(after.readRound >= before.readRound, 'a read round was used twice');
-  assert(before.recovering || !after.recovering, 'a member lost its data while running');
+  // A member that has committed nothing can learn from a peer that it has lost data.
+  assert(before.recovering || !after.recovering || before.commit === 0, 'a member lost its data while running');
   if (after.term !== before.term) return;
   assert(before.votedFor === undefined || after.votedFor === before.votedFor, 'a vote was changed within a term');
   const sameLeader = before.leader === undefined || after.leader === undefined || before.leader === after.leader;

@@ -93,8 +93,10 @@ export class Memberships {
     const who = `member ${id} appends the membership of entry ${index}`;
     if (old.records) this.changes++;
     if (oldIndex > commit) this.wrong(`${who} while that of entry ${oldIndex} is not committed`);
-    if (log.termAt(commit) !== term) this.wrong(`${who} before an entry of its term ${term} is committed`);
     const changed = !same(membership.voters, old.voters);
+    // The first entry only records the initial members.
+    if (log.termAt(commit) !== term && (index > 1 || changed))
+      this.wrong(`${who} before an entry of its term ${term} is committed`);
     if (old.outgoing.length > 0 && (changed || membership.outgoing.length > 0))
       this.wrong(`${who}, which does not leave the joint configuration of entry ${oldIndex}`);
     if (old.outgoing.length === 0 && changed && !same(membership.outgoing, old.voters))
