@@ -4,7 +4,7 @@ import type { Component } from '../base/components.js';
 import { namesText } from '../base/conditions/text.js';
 import type { MemberId } from '../base/ids.js';
 import { limits } from '../base/limits.js';
-import { joinCommand, restoreSteps, twoClustersGuide } from '../base/text/history-advice.js';
+import { joinCommand, renameAdvice, restoreSteps, twoClustersGuide } from '../base/text/history-advice.js';
 import { shellWord } from '../base/text/shell-word.js';
 import type { MemberReplica } from '../replica/replica.js';
 import type { GrpcTransport, OtherMember } from '../replica/transport/grpc.js';
@@ -106,8 +106,9 @@ export class HistoryAlarm implements Component {
       if (!peer || cause !== 'sender') continue;
       if (status?.bootstrapped === false)
         return `${start} the settings of ${peer.name} do not list ${self.name}. Start all members with the same list`;
+      const unlisted = summary?.members.filter((name) => !replica.members.some((each) => each.name === name)) ?? [];
       const members = summary ? ` of ${namesText(summary.members)}` : '';
-      return `${start} ${peer.name} already belongs to a cluster${members}, which does not know this member. Editing ${file} does not add a member. To add ${self.name}, stop it, and start it once with "${joinCommand(self, file, peer.clientAddress)}"`;
+      return `${start} ${peer.name} already belongs to a cluster${members}, which does not know this member. Editing ${file} does not add a member. ${renameAdvice(unlisted)}To add ${self.name}, stop it, and start it once with "${joinCommand(self, file, peer.clientAddress)}"`;
     }
     return undefined;
   }
@@ -122,7 +123,7 @@ function twoClustersMessage(unordered: readonly Side[]): string {
   return [
     `these members have the data of different clusters with the same name, so they do not connect: ${sides.map(describe).join('; ')}`,
     'Nothing was deleted. If a peer address is wrong, correct it',
-    'Otherwise choose a side, which need not be the larger one; "quorate export --endpoints ADDRESS" shows its data',
+    'Otherwise choose a side, which need not be the larger one; "quorate backup save COPY --endpoints ADDRESS" saves and summarizes its data',
     ...sides.map((side) => remedyFor(side, sides)),
     `See ${twoClustersGuide}`,
   ].join('. ');

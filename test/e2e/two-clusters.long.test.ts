@@ -150,6 +150,20 @@ it('"quorate up" starts nothing after that edit, and runs all members once they 
   await expectHealthy(cluster);
 });
 
+it('"quorate up" notices renamed members', async () => {
+  const cluster = await clusterWithData(2);
+  await stop(cluster, namesOf(cluster));
+  const settings = readFileSync(cluster.settingsPath, 'utf8');
+  writeFileSync(cluster.settingsPath, settings.replace('"n2"', '"b"'));
+  expect((await quorate(cluster, 'up')).errors).toContain('If you renamed n2, undo that');
+  writeFileSync(cluster.settingsPath, settings.replace('"n2"', '"b"').replace('"n1"', '"a"'));
+  const up = start(cluster, 'up');
+  await until('the empty cluster is ready', () => up.output.includes('ready:'), 60_000).finally(() =>
+    up.signal('SIGTERM'),
+  );
+  expect((await up.ended()).errors).toMatch(/starting an empty cluster, .* If you renamed n1 or n2, undo that/);
+});
+
 it('two lost directories start first: the survivor keeps its data, and becomes the cluster again', async () => {
   const cluster = await clusterWithData(3);
   await stop(cluster, namesOf(cluster));
@@ -161,6 +175,8 @@ it('two lost directories start first: the survivor keeps its data, and becomes t
   for (const name of ['n1', 'n2']) cluster.boot(name);
   await cluster.pinned('n1').config.put('prod/new', 'other', patiently);
   cluster.boot('n3');
+  const [, address = '', inspect = ''] = await alarmOf(cluster, 'n1', /n3 has .* at ([^)]+)\).*; "(quorate [^"]+)"/);
+  await follow(cluster, `run "${inspect.replace('ADDRESS', address)}"`);
   await keep(cluster, 'n1', 'n3', 'run');
   await expectHealthy(cluster);
 });

@@ -17,3 +17,9 @@ export function joinCommand({ name, clientAddress, peerAddress }: Addresses, fil
 
 /** Returns the steps that turn a backup into the only cluster. */
 export const restoreSteps = 'move all data directories aside, run "quorate backup restore FILE", and start the members';
+
+/** Returns a sentence and a space if the settings no longer list these members of the cluster, and otherwise nothing. */
+export function renameAdvice(unlisted: readonly string[]): string {
+  if (unlisted.length === 0) return '';
+  return `If you renamed ${unlisted.join(' or ')}, undo that, because a member cannot be renamed. `;
+}

@@ -6,7 +6,7 @@ import { readdir, stat } from 'node:fs/promises';
 import path from 'node:path';
 import { namesText } from '../../base/conditions/text.js';
 import { ExitCode, FatalError } from '../../base/errors.js';
-import { joinCommand, restoreSteps, twoClustersGuide } from '../../base/text/history-advice.js';
+import { joinCommand, renameAdvice, restoreSteps, twoClustersGuide } from '../../base/text/history-advice.js';
 import { shellWord } from '../../base/text/shell-word.js';
 import type { Label } from '../../member/repair/label.js';
 import type { MemberSettings, Settings } from '../../member/settings/settings.js';
@@ -21,7 +21,8 @@ type Holder = MemberSettings & NonNullable<Label['applied']>;
 /** @throws FatalError */
 export async function assertOneCluster({ members, file }: Settings, terminal: Terminal): Promise<void> {
   const sizes = await Promise.all(members.map(({ dataDirectory }) => databaseBytes(dataDirectory)));
-  if (members.length === 1 || sizes.every((size) => size === 0) || sizes.every((size) => size > smallBytes)) return;
+  if (sizes.every((size) => size === 0)) return warnAboutUnlisted(members, terminal);
+  if (members.length === 1 || sizes.every((size) => size > smallBytes)) return;
   const { readLabel } = await import('../../member/repair/label.js');
   const holders: Holder[] = [];
   const empty: MemberSettings[] = [];
@@ -43,9 +44,23 @@ export async function assertOneCluster({ members, file }: Settings, terminal: Te
     const starts = holders.map(({ name }) => `quorate member --name ${name} --settings ${shellWord(file)}`);
     const joins = unknown.map((member) => joinCommand(member, file, newest.clientAddress));
     for (const command of [...starts, ...joins]) terminal.writeError(withCommandPath(terminal, `  ${command}`));
-    throw unknownMembersError(unknown, newest, file);
+    const unlisted = records.flatMap(({ name }) => (members.some((each) => each.name === name) ? [] : name));
+    throw unknownMembersError(unknown, unlisted, newest, file);
   }
   if (2 * empty.filter(({ id }) => voters.includes(id)).length > members.length) throw lostError(empty, newest);
+}
+
+/** A directory is named after its member, so renaming all members leaves their data behind. */
+async function warnAboutUnlisted(members: readonly MemberSettings[], terminal: Terminal): Promise<void> {
+  for (const parent of new Set(members.map(({ dataDirectory }) => path.dirname(dataDirectory)))) {
+    const unlisted: string[] = [];
+    for (const name of await readdir(parent).catch(() => []))
+      if (/^[\w-]+$/.test(name) && (await databaseBytes(path.join(parent, name))) > 0) unlisted.push(name);
+    if (unlisted.length > 0)
+      terminal.writeError(
+        `warning: starting an empty cluster, although ${parent} has other members' data. ${renameAdvice(unlisted)}`.trim(),
+      );
+  }
 }
 
 function historyOf({ membership, era }: Holder): History {
@@ -72,7 +87,8 @@ function namesOf(members: readonly { readonly name: string }[]): string {
 
 function separateError(sides: readonly (readonly Holder[])[], file: string): FatalError {
   const described = sides.map(
-    (side) => `${namesOf(side)} (a cluster of ${namesOf(side[0]?.membership.records ?? [])})`,
+    (side) =>
+      `${namesOf(side)} (a cluster of ${namesOf(side[0]?.membership.records ?? [])}, at log index ${Math.max(...side.map(({ index }) => index))})`,
   );
   return new FatalError(
     `the data directories belong to different clusters with the same name: ${described.join(' versus ')}. Nothing was started or deleted. Choose a side, which need not be the larger one; "quorate data check DIRECTORY" describes each. Then move the other side's data directories aside, and run "quorate up --settings ${shellWord(file)}" again. See ${twoClustersGuide}`,
@@ -80,9 +96,14 @@ function separateError(sides: readonly (readonly Holder[])[], file: string): Fat
   );
 }
 
-function unknownMembersError(unknown: readonly MemberSettings[], { membership }: Holder, file: string): FatalError {
+function unknownMembersError(
+  unknown: readonly MemberSettings[],
+  unlisted: readonly string[],
+  { membership }: Holder,
+  file: string,
+): FatalError {
   return new FatalError(
-    `${file} lists ${namesOf(unknown)}, but the data directories hold a cluster of ${namesOf(membership.records ?? [])}, and editing the file does not add a member. Nothing was started. To add ${unknown.length === 1 ? 'it' : 'them'}, run the commands above, each in its own terminal. Once "quorate status" shows all members, stop them, and "quorate up" runs them together`,
+    `${file} lists ${namesOf(unknown)}, but the data directories hold a cluster of ${namesOf(membership.records ?? [])}, and editing the file does not add a member. Nothing was started. ${renameAdvice(unlisted)}To add ${unknown.length === 1 ? 'it' : 'them'}, run the commands above, each in its own terminal. Once "quorate status" shows all members, stop them, and "quorate up" runs them together`,
     ExitCode.SETTINGS,
   );
 }
