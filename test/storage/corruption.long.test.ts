@@ -14,7 +14,7 @@ import { applied, entries, identity, member, write } from './samples.js';
 const directories = new Directories();
 afterEach(() => directories.remove());
 
-const recovery = /stop this member, move its data directory aside and restart it: it will rejoin empty/;
+const recovery = /stop the member that uses \S+, move its data directory aside and restart it: it will rejoin empty/;
 
 async function failure(action: Promise<unknown>): Promise<FatalError> {
   const error = await action.then(

@@ -31,7 +31,7 @@ test.each([true, false])('a missing package is the only thing reported (dev: %s)
 
 test('another version of a package is reported beside the failure', () => {
   expect(build({ version: '2.0.0' }, { version: '1.0.0' })).toMatch(
-    /Cannot find module.*left-pad is not at version 2\.0\.0\. Run `npm ci`/s,
+    /Cannot find (module|package).*left-pad is not at version 2\.0\.0\. Run `npm ci`/s,
   );
 });
 

@@ -44,7 +44,9 @@ function compare(before: unknown, after: unknown, path: readonly string[]): Cand
   if (Object.is(before, after)) return [];
   const changed = { kind: 'changed', path, before, after } as const;
   if (!isPlain(before) || !isPlain(after)) {
-    if (!isDeepStrictEqual(before, after)) return [changed];
+    // Only some versions of Node.js find two promises equal.
+    const arePromises = types.isPromise(before) && types.isPromise(after);
+    if (!arePromises && !isDeepStrictEqual(before, after)) return [changed];
     return isVisible(before) && isVisible(after) ? [] : [{ ...changed, isHidden: true }];
   }
   const names = [...new Set([...Object.keys(before), ...Object.keys(after)])].sort();

@@ -21,7 +21,8 @@ describe.runIf(process.platform === 'linux')("malloc's variables", () => {
 
   function restarted(...words: string[]): unknown {
     const program = `
-      process.constrainedMemory = () => 256 * 1024 * 1024;
+      (await import('node:os')).default.totalmem = () => 256 * 1024 * 1024;
+      (await import('node:module')).syncBuiltinESMExports();
       const allocator = await import('${pathToFileURL(packageFile('dist/base/system/allocator.js'))}');
       allocator.restartWithAllocatorVariables();
       console.log(JSON.stringify([process.pid, process.argv.slice(1), process.env.MALLOC_ARENA_MAX ?? null]));`;
