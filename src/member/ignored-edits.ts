@@ -2,21 +2,32 @@
 import { namesText } from '../base/conditions/text.js';
 import type { Membership } from '../core/raft/types.js';
 import { memberIdOf } from './settings/identity.js';
-import type { Settings } from './settings/settings.js';
+import type { MemberSettings, Settings } from './settings/settings.js';
+
+/** Returns the listed members that the cluster has never had. */
+export function neverJoined(
+  listed: readonly MemberSettings[],
+  { records = [], removed = [] }: Membership,
+): MemberSettings[] {
+  return listed.filter(({ id, name }) => !removed.includes(id) && !records.some((each) => each.name === name));
+}
+
+export function namesOf(members: readonly { readonly name: string }[]): string {
+  return namesText(members.map(({ name }) => name).sort());
+}
 
 /** Returns a warning if the list has been edited since the bootstrap. Members that joined or were removed are no edit. */
 export function ignoredEdits({ members, clusterName, file }: Settings, stored: Membership): string | undefined {
-  const { records, removed = [] } = stored;
+  const { records } = stored;
   if (!records) return undefined;
-  const added = members.filter(({ id, name }) => !removed.includes(id) && !records.some((each) => each.name === name));
+  const added = neverJoined(members, stored);
   const dropped = records.filter(
     ({ id, name }) => id === memberIdOf(clusterName, name) && !members.some((each) => each.name === name),
   );
-  const names = (list: readonly { readonly name: string }[]): string => namesText(list.map(({ name }) => name).sort());
   const edits = [
-    ...(added.length > 0 ? [`add ${names(added)} with "quorate member --join"`] : []),
-    ...(dropped.length > 0 ? [`remove ${names(dropped)} with "quorate cluster remove"`] : []),
+    ...(added.length > 0 ? [`add ${namesOf(added)} with "quorate member --join"`] : []),
+    ...(dropped.length > 0 ? [`remove ${namesOf(dropped)} with "quorate cluster remove"`] : []),
   ];
   if (edits.length === 0) return undefined;
-  return `${file} lists ${names(members)}, but the cluster's members are ${names(records)}, and editing the file does not change them: ${edits.join(', and ')}`;
+  return `${file} lists ${namesOf(members)}, but the cluster's members are ${namesOf(records)}, and editing the file does not change them: ${edits.join(', and ')}`;
 }

@@ -4,10 +4,10 @@
  */
 import { readdir, stat } from 'node:fs/promises';
 import path from 'node:path';
-import { namesText } from '../../base/conditions/text.js';
 import { ExitCode, FatalError } from '../../base/errors.js';
 import { joinCommand, renameAdvice, restoreSteps, twoClustersGuide } from '../../base/text/history-advice.js';
 import { shellWord } from '../../base/text/shell-word.js';
+import { namesOf, neverJoined } from '../../member/ignored-edits.js';
 import type { Label } from '../../member/repair/label.js';
 import type { MemberSettings, Settings } from '../../member/settings/settings.js';
 import { areSeparate, committedHistory, type History } from '../../replica/transport/history.js';
@@ -34,8 +34,8 @@ export async function assertOneCluster({ members, file }: Settings, terminal: Te
   }
   const [newest] = holders.toSorted((a, b) => b.index - a.index);
   if (!newest) return;
-  const { records = [], removed = [], voters } = newest.membership;
-  const unknown = empty.filter(({ id, name }) => !removed.includes(id) && !records.some((each) => each.name === name));
+  const { records = [], voters } = newest.membership;
+  const unknown = neverJoined(empty, newest.membership);
   const others = holders.filter(
     (each) => each.era.restoreId === newest.era.restoreId && areSeparate(historyOf(each), historyOf(newest)),
   );
@@ -79,10 +79,6 @@ async function databaseBytes(directory: string): Promise<number> {
     ),
   );
   return sizes.reduce((sum, size) => sum + size, 0);
-}
-
-function namesOf(members: readonly { readonly name: string }[]): string {
-  return namesText(members.map(({ name }) => name).sort());
 }
 
 function separateError(sides: readonly (readonly Holder[])[], file: string): FatalError {
