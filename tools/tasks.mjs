@@ -308,16 +308,12 @@ const tasks = {
     ],
     profile: ["A member's CPU profile under a load, as text and flame graph (1 min)", ts('bench/profile/main.ts')],
     rolling: ['A rolling upgrade, downgrade and restart under load (1 min)', ts('bench/rolling/main.ts')],
-    'catch-up': ['How long a member takes to catch up while writes continue (1 min)', ts('bench/catch-up.ts')],
     links: [
       'Puts, reads and failover over slow and lossy links (3 min; needs root)',
       ...deploymentImages,
       withoutNetwork(ts('bench/lines.ts')),
     ],
     discovery: ["A consumer's failed requests while providers and members fail", ts('bench/discovery.ts')],
-    registry: ['20,000 instances and 500 watchers: change latency and idle cost', ts('bench/registry.ts')],
-    plan: ['`quorate plan` for 1,000 and 10,000 unchanged documents (1 min)', ts('bench/plan.ts')],
-    config: ['Gets, puts and watches of documents; --against DIR compares (2 min)', ts('bench/config/main.ts')],
     consul: ["Consul's blocking queries and TTL checks (2 min)", ts('bench/consul/main.ts')],
     agent: ['Startup time, and idle memory and CPU time of `quorate agent` (2.5 min)', ts('bench/agent.ts')],
     kubernetes: [
@@ -339,22 +335,8 @@ const tasks = {
     ],
     handshakes: ["A member's CPU time for a new TLS connection; --profile DIR (20 s)", ts('bench/handshakes.ts')],
     xds: ['Time and CPU time for one change to reach 2,000 xDS streams (40 s)', ts('bench/xds.ts')],
-    zookeeper: ['Reads, writes and creates beside ZooKeeper (4.5 min)', ts('bench/zookeeper/main.ts')],
-    console: ['The console in Chromium with 10,000 instances (3 min)', ts('bench/console/main.ts')],
-    neighbours: [
-      "A well-behaved team's requests beside another team's mistakes (7 min; needs root)",
-      ts('bench/neighbours/main.ts'),
-    ],
     reads: ['The longest event loop stall under large reads, in each protocol (3 min)', ts('bench/reads/main.ts')],
-    changes: ['Pages of a full timeline, and what recording it adds to a write (1 min)', ts('bench/changes.ts')],
-    jwt: ["A member's CPU time per request with a cached JWT and with a token (1 min)", ts('bench/jwt.ts')],
-    cli: ['CPU time of `quorate config get` beside `node -e 0` (30 s)', ts('bench/command.ts')],
-    startup: [
-      'The time from `quorate up` and `npm start` to the first write, and the import (1 min)',
-      ts('bench/startup.ts'),
-    ],
     endurance: ['Memory, latency and data size under full load (10 min)', ts('bench/endurance/main.ts')],
-    checker: ['Speed of the linearizability checker (1 min)', ts('test/chaos/linearizability/bench.ts')],
   },
 
   example: {

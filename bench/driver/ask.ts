@@ -3,18 +3,7 @@ import type { Method } from '../../src/wire/proto/schema.js';
 import { Connection } from './connection.js';
 import { prefixed } from './frames.js';
 
-/** A call ended with a status other than OK. */
-export class CallFailed extends Error {
-  override readonly name = 'CallFailed';
-  constructor(
-    readonly status: number,
-    text: string,
-  ) {
-    super(`status ${status}: ${text}`);
-  }
-}
-
-/** @throws CallFailed on an error status, or Error on timeout */
+/** @throws on an error status or a timeout */
 export function call<Req extends object, ReqOut extends object, Res extends object, ResOut extends object>(
   connection: Connection,
   { path, request, response }: Method<Req, ReqOut, Res, ResOut>,
@@ -31,7 +20,7 @@ export function call<Req extends object, ReqOut extends object, Res extends obje
       onEnd: (status, text) => {
         clearTimeout(late);
         if (status === 0 && reply) resolve(reply);
-        else reject(new CallFailed(status, text));
+        else reject(new Error(`status ${status}: ${text}`));
       },
     });
   });

@@ -1,4 +1,4 @@
-/** Chromium for the console's tests, screenshots and benchmark. It records behavior that no console page may show. */
+/** Chromium for the console's tests and screenshots. It records behavior that no console page may show. */
 import { existsSync } from 'node:fs';
 import path from 'node:path';
 import axe from 'axe-core';

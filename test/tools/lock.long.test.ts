@@ -56,7 +56,7 @@ it('is inherited by the jobs that its holder starts, and passes on their exit co
 
 it.each([
   ['verify', 'compat'],
-  ['bench', 'cli'],
+  ['bench', 'etcd'],
 ])('makes %s %s wait', async (group, name) => {
   const holder = locked();
   await expect.poll(() => hasStarted(holder)).toBe(true);
