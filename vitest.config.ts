@@ -8,13 +8,15 @@ setAsideExtraCertificates();
 
 // A file's suffix chooses how it runs (see docs/internals/testing.md).
 const all = 'test/**/*.test.ts';
-/** Slow, or in need of a program other than Node.js. `npm test` leaves these out. */
+/** `npm test` leaves these out. They share the quick tests' projects, because a project's workers load all modules again. */
+const medium = 'test/**/*.medium.test.ts';
+/** Slow, or in need of a program other than Node.js. */
 const long = 'test/**/*.long.test.ts';
 /** Fakes timers or measures its process, and so needs a process of its own. */
-const isolated = 'test/**/*.isolated.test.ts';
+const isolated = 'test/**/*.isolated{,.medium}.test.ts';
 const isolatedLong = 'test/**/*.isolated.long.test.ts';
 /** Mocks a module. It has a process of its own too. */
-const mocked = 'test/**/*.mocked.test.ts';
+const mocked = 'test/**/*.mocked{,.medium}.test.ts';
 const mockedLong = 'test/**/*.mocked.long.test.ts';
 /** Models and simulations have no deadlines, so the pipeline can run them at a low priority. */
 const models = ['core', 'fuzz', 'sim', 'storage'].map((folder) => `test/${folder}/**/*.long.test.ts`);
@@ -23,6 +25,9 @@ const drills = ['test/drills/**/*.long.test.ts', 'test/clients/contract.long.tes
 
 /** Watch mode and coverage follow the source files. */
 const needsSources = !process.argv.includes('run') || process.argv.some((word) => word.startsWith('--coverage'));
+
+/** `npm test` passes `--mode=quick`, because Vitest does not apply `--exclude` to projects. */
+const leftOut = process.argv.includes('--mode=quick') ? [medium] : [];
 
 const project = (name: string, include: string[], exclude: string[], options: TestUserConfig = {}) =>
   ({
@@ -65,9 +70,9 @@ export default defineConfig({
       reporter: ['text-summary', 'html', 'lcovonly'],
     },
     projects: [
-      project('quick', [all], [long, isolated, mocked]),
-      project('quick-isolated', [isolated], [], { isolate: true }),
-      project('quick-mocked', [mocked], [], { isolate: true }),
+      project('short', [all], [long, isolated, mocked, ...leftOut]),
+      project('short-isolated', [isolated], leftOut, { isolate: true }),
+      project('short-mocked', [mocked], leftOut, { isolate: true }),
       project('long', [long], [isolatedLong, mockedLong, ...models, ...drills]),
       project('long-isolated', [isolatedLong], models, { isolate: true }),
       project('long-mocked', [mockedLong], [], { isolate: true }),

@@ -19,7 +19,7 @@ const workers = (count) => ({ VITEST_MAX_WORKERS: String(count) });
 const withNodeIn = (directory) => ({ PATH: `${directory}${path.delimiter}${process.env.PATH}` });
 const build = ['node', 'tools/build.mjs'];
 const check = ['npm', 'run', 'check'];
-const quickTests = ['npm', 'test', '--'];
+const shortTests = ['npm', 'run', 'test:short', '--'];
 const runtimeTests = () => execFileSync('node', ['.ci/runtime-tests.mjs'], { encoding: 'utf8' }).trim().split('\n');
 /** Partitions the leader and kills a member. */
 const chaos = ts('test/chaos/main.ts', '--minutes 0.25 --seed 50');
@@ -27,7 +27,7 @@ const chaos = ts('test/chaos/main.ts', '--minutes 0.25 --seed 50');
 const pipelines = {
   /** Needs only Node.js and a full clone. */
   async short() {
-    await Promise.all([tests('quick', quickTests, { isLive: true }), step('check', withPriority(19, check))]);
+    await Promise.all([tests('short', shortTests, { isLive: true }), step('check', withPriority(19, check))]);
     const core = ['core/', 'replica/', 'storage/', 'fuzz/'];
     const clusters = ['restart', 'snapshot', 'watch', 'secure-cluster', 'cross-protocol'].map((name) => `e2e/${name}.`);
     const files = [...core, ...clusters].map((name) => `test/${name}`);
@@ -40,7 +40,7 @@ const pipelines = {
   async full() {
     const hostNode = withHostNode();
     const background = step('check', withPriority(19, check)).then(() => simulate(8, 200));
-    await tests('quick', quickTests, { isLive: true });
+    await tests('short', shortTests, { isLive: true });
     // On a slow host, four files at once starve members until requests miss their default timeout.
     await tests('long', projects('long'), { isLive: true, env: { ...hostNode, ...workers(3) } });
     await tests('isolated', projects('long-isolated', 'long-mocked'), { isLive: true, env: workers(3) });
@@ -61,7 +61,7 @@ const pipelines = {
     for (const [major, directory] of otherNodes.map((each) => each.split(/=(.*)/))) {
       const env = withNodeIn(directory);
       await step(`build-${major}`, [...build, '--force'], { isLive: true, env });
-      await tests(`node-${major}`, [...quickTests, ...runtimeTests()], { isLive: true, env });
+      await tests(`node-${major}`, [...shortTests, ...runtimeTests()], { isLive: true, env });
     }
     return ['--every-file'];
   },

@@ -1,5 +1,5 @@
 /**
- * Prints the quick test files that depend on the version of Node.js: `npm test -- $(node .ci/runtime-tests.mjs)`.
+ * Prints the short test files that depend on the version of Node.js: `npm run test:short -- $(node .ci/runtime-tests.mjs)`.
  * A file does if it uses the runtime, or directly imports a module of `src` that does, or is an end-to-end test.
  */
 import { existsSync, readdirSync, readFileSync } from 'node:fs';

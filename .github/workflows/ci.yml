@@ -13,7 +13,7 @@ concurrency:
   group: ${{ github.workflow }}-${{ github.ref }}
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 
-# Both pipelines run all quick tests on Node.js 24. The full one also runs those that depend on the runtime on 20 and 26.
+# Both pipelines run all short tests on Node.js 24. The full one also runs those that depend on the runtime on 20 and 26.
 jobs:
   test:
     name: Node ${{ matrix.node }}
@@ -30,7 +30,7 @@ jobs:
           node-version: ${{ matrix.node }}
           cache: npm
       - run: npm ci
-      - run: npm test -- ${{ matrix.node == 22 && '--coverage' || '' }}
+      - run: npm run test:short -- ${{ matrix.node == 22 && '--coverage' || '' }}
       - if: ${{ matrix.node == 22 }}
         uses: actions/upload-artifact@v7
         with:

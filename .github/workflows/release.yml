@@ -25,7 +25,7 @@ jobs:
       - run: npm ci
       - run: npm run release -- --tag "$GITHUB_REF_NAME"
       - run: npm run check
-      - run: npm test
+      - run: npm run test:short
       - uses: actions/upload-artifact@v7
         with:
           name: release

@@ -1,6 +1,6 @@
 /**
  * Health checks in a real cluster: detection, flap suppression, and failover when the checking member dies. The detection
- * time is tested in test/server/registry/checks/health-checks.test.ts.
+ * time is tested in test/server/registry/checks/health-checks.medium.test.ts.
  */
 import { once } from 'node:events';
 import { createServer, type Server } from 'node:http';

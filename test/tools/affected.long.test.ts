@@ -44,7 +44,7 @@ describe.skipIf(missingTool('git', 'git'))('a change', () => {
     expect(affectedBy(withCode('docs/guides/go.md', 'go'))).toContain('xds');
     expect(affectedBy(withCode('README.md', 'ts'))).toEqual(['install']);
 
-    expect(affectedBy(edited('test/protocols/etcd/election.test.ts'))).toEqual([]);
+    expect(affectedBy(edited('test/protocols/etcd/election.medium.test.ts'))).toEqual([]);
     expect(affectedBy(edited('test/protocols/eureka/peer.verify.ts'))).toEqual(['eureka']);
     expect(affectedBy(edited('examples/nacos/pom.xml'))).toEqual(['drills', 'regions', 'nacos']);
     expect(affectedBy(edited('test/support/cluster.ts'))).toEqual(expect.arrayContaining(['disk', 'nacos', 'xds']));

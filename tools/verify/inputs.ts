@@ -105,7 +105,7 @@ class Tree {
     return files;
   }
 
-  /** Leaves out the files of `npm test`, which lie beside a task's own, unless `place` is one or holds them all. */
+  /** Leaves out the `.test.ts` files, which lie beside a task's own, unless `place` is one or holds them all. */
   private filesIn(place: string): string[] {
     const files = this.contents.get(place) ?? [];
     return place === 'test' ? files : files.filter((file) => file === place || !isVitestFile(file));

@@ -1,6 +1,6 @@
 /**
  * Records a log and the state that this version computes from it. Run it once, at the commit of each release that adds
- * a feature level. released.test.ts replays the recordings with every later version.
+ * a feature level. released.medium.test.ts replays the recordings with every later version.
  *
  *   npx tsx test/replica/levels/record.ts LEVEL                  a log of random commands
  *   npx tsx test/replica/levels/record.ts LEVEL --script         the level's log in scripts.ts

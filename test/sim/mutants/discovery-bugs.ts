@@ -100,7 +100,7 @@ export const discoveryBugs: readonly Mutant[] = [
     ],
     seeds: 0,
     unit: {
-      test: 'test/core/machine/registry/self-preservation.test.ts',
+      test: 'test/core/machine/registry/self-preservation.medium.test.ts',
       because: 'no simulated lease has that many instances',
     },
   },
@@ -205,7 +205,7 @@ export const discoveryBugs: readonly Mutant[] = [
     ],
     seeds: 0,
     unit: {
-      test: 'test/core/machine/registry/self-preservation.test.ts',
+      test: 'test/core/machine/registry/self-preservation.medium.test.ts',
       because: 'simulated checks too rarely name the internal lease of a held instance',
     },
   },

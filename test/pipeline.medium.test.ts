@@ -14,7 +14,7 @@ const foldersOf = (parent: string) =>
 
 test.each([...foldersOf(''), 'e2e'])('npm test covers %s', (folder) => {
   const files = readdirSync(path.join('test', folder), { recursive: true, encoding: 'utf8' });
-  expect(files.filter((file) => /(?<!\.long)\.test\.ts$/.test(file))).not.toEqual([]);
+  expect(files.filter((file) => /(?<!\.long|\.medium)\.test\.ts$/.test(file))).not.toEqual([]);
 });
 
 const testFiles = (pattern: RegExp, except: RegExp) =>
@@ -44,13 +44,14 @@ function runAmong(files: Record<string, string>, script: string, ...args: string
   return spawnSync(process.execPath, [path.resolve('.ci', script), ...args], { cwd, encoding: 'utf8' });
 }
 
-test('a quick test depends on the runtime if it or a module that it imports uses it', () => {
+test('a quick or medium test depends on the runtime if it or a module that it imports uses it', () => {
   const selected = {
     'test/addon.test.ts': "import { Level } from 'level';",
     'test/e2e/any.test.ts': '',
     'test/global.test.ts': 'await fetch(url);',
     'test/module.test.ts': "import {\n  listen,\n} from '../src/listener.js';",
     'test/new-built-in.test.ts': "await import('node:quic');",
+    'test/slower.medium.test.ts': "import { createServer } from 'node:net';",
   };
   const others = {
     'src/listener.ts': "import { createServer } from 'node:net';",
@@ -64,7 +65,7 @@ test('a quick test depends on the runtime if it or a module that it imports uses
 
 test('every version of Node.js runs a failover, and the tests of the heap, storage and the network', () => {
   const { stdout } = spawnSync(process.execPath, ['.ci/runtime-tests.mjs'], { encoding: 'utf8' });
-  for (const name of ['e2e/failover', 'base/system/memory', 'storage/leveldb-iterator', 'net/grpc/interop'])
+  for (const name of ['e2e/failover', 'base/system/memory.medium', 'storage/leveldb-iterator', 'net/grpc/interop'])
     expect(stdout).toContain(`test/${name}.test.ts\n`);
 });
 
