@@ -341,7 +341,7 @@ export const discoveryBugs: readonly Mutant[] = [
     ],
     seeds: 0,
     unit: {
-      test: 'test/replica/drains.test.ts',
+      test: 'test/replica/drains.medium.test.ts',
       because: 'a drain must finish between the restart and the return of a subscriber, which too few seeds reach',
     },
   },
@@ -358,7 +358,7 @@ export const discoveryBugs: readonly Mutant[] = [
     ],
     seeds: 0,
     unit: {
-      test: 'test/replica/drains.test.ts',
+      test: 'test/replica/drains.medium.test.ts',
       because: 'a drain must finish between the removal and the return of a subscriber, which too few seeds reach',
     },
   },
