@@ -4,8 +4,13 @@ import { expect, it, onTestFinished } from 'vitest';
 import { TestCluster } from '../support/cluster.js';
 import { until } from '../support/until.js';
 
-/** The member needs 25 ms for each. */
-const waitingConnections = 35;
+/**
+ * How long connections wait in the backlog. It must be above `limits.slowAcceptMs`, and below `limits.connectPatienceMs`,
+ * past which clients give up and the member really is overloaded.
+ */
+const targetWaitMs = 900;
+/** The member needs 25 ms for each connection, and longer on a busy host. A few are always in their handshake. */
+const connections = { min: 8, max: 35 };
 const instance = { namespace: 'prod', service: 'compute', id: 'crashed', address: '127.0.0.1', port: 5_000 };
 
 /** Keeps a member's listen backlog filled with connections that send no request. */
@@ -13,19 +18,25 @@ function redial({ tls }: TestCluster, address: string): { connected: number } {
   const options = typeof tls?.ca === 'string' ? { ca: tls.ca } : {};
   const sessions = new Set<ClientHttp2Session>();
   const dials = { connected: 0, isOver: false };
+  let wanted = connections.min;
   const dial = (): void => {
-    if (dials.isOver) return;
     const session = connect(`${tls ? 'https' : 'http'}://${address}`, options);
     let pauseMs = 500;
     sessions.add(session.on('error', () => {}));
+    const [startedAt, position] = [performance.now(), sessions.size];
     session.once('remoteSettings', () => {
       dials.connected++;
+      const msEach = (performance.now() - startedAt) / position;
+      wanted = Math.min(Math.max(targetWaitMs / msEach, connections.min), connections.max);
       pauseMs = 0;
       session.destroy();
     });
-    session.on('close', () => sessions.delete(session) && setTimeout(dial, pauseMs));
+    session.on('close', () => sessions.delete(session) && setTimeout(fill, pauseMs));
   };
-  for (let i = 0; i < waitingConnections; i++) dial();
+  const fill = (): void => {
+    while (!dials.isOver && sessions.size < wanted) dial();
+  };
+  fill();
   onTestFinished(() => {
     dials.isOver = true;
     for (const session of sessions) session.destroy();
@@ -43,7 +54,7 @@ it('redials of a restarted member raise no alarm and keep no dead instance, unli
   const dials = redial(cluster, cluster.member('n3').client);
   cluster.boot('n3', { preload: new URL('../support/long-turns.mjs', import.meta.url) });
 
-  await until('the member has probed its backlog', () => dials.connected > 3 * waitingConnections, 60_000);
+  await until('the member has probed its backlog', () => dials.connected > 3 * connections.max, 60_000);
   expect(await alarms()).not.toContain('overload');
   await until(
     'the instance expires',
