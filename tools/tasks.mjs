@@ -298,6 +298,10 @@ const tasks = {
   },
 
   bench: {
+    api: [
+      "A Node.js program on our own API, beside the same program on etcd; --against DIR compares checkouts (10 min)",
+      ts('bench/api/main.ts'),
+    ],
     etcd: [
       "etcd's API beside etcd (over 1 h; --quick: 3 min), or beside another checkout (--against DIR: 10 min)",
       ts('bench/main.ts'),
