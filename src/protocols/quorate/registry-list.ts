@@ -1,11 +1,11 @@
 import { QuorateError } from '../../base/errors.js';
 import type { Revision } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
-import { instanceShare, withShare } from '../../base/registry/instance-checksum.js';
+import { withShare } from '../../base/registry/instance-checksum.js';
 import { need } from '../../core/model/grant.js';
 import { isUsable } from '../../core/model/instance.js';
 import type { KeyVersion } from '../../core/model/key-version.js';
-import { instanceKey, instancePath, namespacePrefix, servicePrefix } from '../../core/model/registry-keys.js';
+import { instanceKey, namespacePrefix, servicePrefix } from '../../core/model/registry-keys.js';
 import { checkLimit, checkNamespace, checkServiceName } from '../../core/model/validate.js';
 import { headerOf } from '../../server/call/header.js';
 import { checkResponseSize } from '../../server/call/response-size.js';
@@ -13,56 +13,68 @@ import type { UnaryCall } from '../../server/call/unary-call.js';
 import { scan } from '../../server/paging/scan.js';
 import { readInstance } from '../../server/registry/stored-instance.js';
 import { InstanceStatus } from '../../wire/proto/gen/quorate/v1/InstanceStatus.js';
-import type {
-  Instance,
-  InstanceIn,
-  ListInstancesRequest,
-  ListInstancesResponseIn,
-  ListServicesRequest,
-  ListServicesResponseIn,
+import {
+  type ListInstancesRequest,
+  ListInstancesResponse,
+  type ListInstancesResponseIn,
+  type ListServicesRequest,
+  type ListServicesResponseIn,
 } from '../../wire/proto/gen/quorate.js';
+import { sectionSize } from '../../wire/proto/varint.js';
+import { WireWriter } from '../../wire/proto/wire-writer.js';
+import { encodingOf, selectableOf, shareOf } from './instance-cache.js';
 import { pageToken, parsePageToken, readOfPage } from './page-token.js';
 import { instanceFilter, selectorText } from './selector.js';
+
+/** The field number of ListInstancesResponse.instances. */
+const instancesField = 2;
 
 export function onListInstances(request: ListInstancesRequest, call: UnaryCall<ListInstancesResponseIn>): void {
   const { namespace, service, selector } = request;
   checkNamespace(namespace);
   checkServiceName(service);
   call.require(need.service('read', namespace, service));
-  const selected = instanceFilter(selector);
+  const selects = instanceFilter(selector);
+  const selection = selectorText(selector);
   const pageSize = checkLimit(request.pageSize, 'page_size', Number.POSITIVE_INFINITY, limits.pageItems);
   const paged = request.pageSize > 0;
   if (!paged && request.pageToken !== '')
     throw new QuorateError('INVALID_FIELD', 'page_size is required when page_token is set', {
       field: 'page_size',
     });
-  const list = `instances ${namespace}/${service} ${selectorText(selector)}`;
+  const list = `instances ${namespace}/${service} ${selection}`;
   const after =
     paged && request.pageToken !== '' ? parsePageToken(list, request.pageToken, '', 'service and selector') : undefined;
-  const instances: InstanceIn[] = [];
+  const instances: Uint8Array[] = [];
   let checksum = 0;
-  let bytes = 0;
-  let minResponseBytes = 0;
-  let last = '';
+  let storedBytes = 0;
+  let encodedBytes = 0;
+  let last: KeyVersion | undefined;
   let more = false;
   const visit = (version: KeyVersion): boolean => {
-    const instance = readInstance(version);
-    if (selected(instance)) {
-      bytes += version.key.length + version.value.length;
-      more = paged && instances.length > 0 && (instances.length === pageSize || bytes > limits.pageBytes);
+    if (selection === '' || selects(selectableOf(version))) {
+      storedBytes += version.key.length + version.value.length;
+      more = paged && instances.length > 0 && (instances.length === pageSize || storedBytes > limits.pageBytes);
       if (more) return false;
+      const instance = encodingOf(version);
       instances.push(instance);
       // Fail before the rest is read and encoded.
-      minResponseBytes += minSizeOf(instance);
-      checkResponseSize(minResponseBytes, limits.clientMessageBytes, 'page_size');
-      checksum = withShare(checksum, instanceShare(instancePath(version.key), version.modRevision));
+      encodedBytes += sectionSize(instance.length);
+      checkResponseSize(encodedBytes, limits.clientMessageBytes, 'page_size');
+      checksum = withShare(checksum, shareOf(version.key, version.modRevision));
     }
-    last = instance.id;
+    last = version;
     return true;
   };
   const reply = (revision: Revision): void => {
-    const nextPageToken = more ? pageToken(list, { revision, key: last }) : '';
-    call.reply({ header: headerOf(call.replica, revision), instances, checksum, nextPageToken, paged });
+    const nextPageToken = more && last ? pageToken(list, { revision, key: readInstance(last).id }) : '';
+    const header = ListInstancesResponse.encode({ header: headerOf(call.replica, revision) });
+    const trailer = ListInstancesResponse.encode({ checksum, nextPageToken, paged });
+    const writer = new WireWriter(header.length + encodedBytes + trailer.length);
+    writer.bytes(header);
+    for (const instance of instances) writer.bytesField(instancesField, instance);
+    writer.bytes(trailer);
+    call.replyEncoded(writer.written);
   };
   call.read(readOfPage(after, request.read), () =>
     scan(
@@ -73,12 +85,6 @@ export function onListInstances(request: ListInstancesRequest, call: UnaryCall<L
       after && { revision: after.revision, after: instanceKey(namespace, service, after.key) },
     ),
   );
-}
-
-/** Returns a lower bound on an instance's encoded size. */
-function minSizeOf({ namespace, service, id, address, metadata }: Instance): number {
-  const texts = [namespace, service, id, address, ...Object.keys(metadata), ...Object.values(metadata)];
-  return texts.reduce((sum, { length }) => sum + length, 0);
 }
 
 export function onListServices(request: ListServicesRequest, call: UnaryCall<ListServicesResponseIn>): void {

@@ -19,7 +19,7 @@ import {
 } from '../../wire/proto/gen/quorate.js';
 import { sectionSize } from '../../wire/proto/varint.js';
 import { WireWriter } from '../../wire/proto/wire-writer.js';
-import { shareOf, snapshotEntryOf } from './instance-cache.js';
+import { encodingOf, selectableOf, shareOf } from './instance-cache.js';
 import { massStart } from './mass-start.js';
 import type { InstanceFilter } from './selector.js';
 import { existedBefore } from './watch-backlog.js';
@@ -32,6 +32,8 @@ interface Content {
 
 /** The field number of WatchRegistryResponse.snapshot. */
 const snapshotField = 2;
+/** The field number of RegistrySnapshot.instances. */
+const instancesField = 1;
 
 export class RegistryView implements WatchView<KeyVersion, Content> {
   readonly selection: string;
@@ -133,12 +135,14 @@ export class RegistryView implements WatchView<KeyVersion, Content> {
 
   encodeSnapshot(header: ResponseHeaderIn, items: readonly KeyVersion[], resync: boolean, more: boolean): Buffer {
     const envelope = WatchRegistryResponse.encode({ header, checksum: more ? undefined : this.checksum });
-    const parts = [...items.map(snapshotEntryOf), RegistrySnapshot.encode({ resync, more })];
-    const snapshotBytes = parts.reduce((sum, { length }) => sum + length, 0);
+    const instances = items.map(encodingOf);
+    const flags = RegistrySnapshot.encode({ resync, more });
+    const snapshotBytes = instances.reduce((sum, { length }) => sum + sectionSize(length), flags.length);
     const writer = new WireWriter(envelope.length + sectionSize(snapshotBytes));
     writer.bytes(envelope);
     writer.section(snapshotField, snapshotBytes);
-    for (const part of parts) writer.bytes(part);
+    for (const instance of instances) writer.bytesField(instancesField, instance);
+    writer.bytes(flags);
     return writer.written;
   }
 
@@ -234,7 +238,7 @@ class InstanceReader implements StateReader<KeyVersion> {
   read(machine: StateMachine): readonly KeyVersion[] {
     const { selects } = this;
     const versions = this.pages.next(machine);
-    return selects ? versions.filter((version) => selects(readInstance(version))) : versions;
+    return selects ? versions.filter((version) => selects(selectableOf(version))) : versions;
   }
 }
 

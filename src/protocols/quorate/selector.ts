@@ -5,8 +5,11 @@ import { checkStatus, healthName } from '../../core/model/instance-status.js';
 import { checkLabel, checkMetadata } from '../../core/model/validate.js';
 import type { Instance, InstanceSelector } from '../../wire/proto/gen/quorate.js';
 
+/** The fields of an instance that a selector can test. */
+export type Selectable = Pick<Instance, 'status' | 'health' | 'zone' | 'version' | 'metadata'>;
+
 /** Returns true if the instance matches. */
-export type InstanceFilter = (instance: Instance) => boolean;
+export type InstanceFilter = (instance: Selectable) => boolean;
 
 /**
  * Compiles a selector to a filter. All conditions must match; an empty selector matches every instance.

@@ -143,6 +143,16 @@ describe('lists', () => {
     expect(await ids({ metadata: { lang: 'ts' } })).toEqual(['a']);
   });
 
+  test('show every change to an instance that has been listed before', async () => {
+    const selected = async (selector: object) => (await listed({ selector })).map(({ port }) => port);
+    const { lease } = await registerIt({ zone: 'z1', metadata: { lang: 'ts' } });
+    expect(await selected({ zones: ['z1'], metadata: { lang: 'ts' } })).toEqual([8080]);
+    await registerIt({ zone: 'z2', port: 9090, metadata: { lang: 'go' } }, { lease });
+    expect(await selected({ zones: ['z1'] })).toEqual([]);
+    expect(await selected({ metadata: { lang: 'ts' } })).toEqual([]);
+    expect(await selected({ zones: ['z2'], metadata: { lang: 'go' } })).toEqual([9090]);
+  });
+
   test('count the instances of each service', async () => {
     await registerIt({ id: 'a' });
     await registerIt({ id: 'b', status: 3 });
