@@ -3,6 +3,7 @@
 import type { ClusterTime, Index } from '../../base/ids.js';
 import type { AuthTable } from './auth/table.js';
 import type { Bounds } from './bounds.js';
+import type { ContentTypes } from './config/content-types.js';
 import type { DocumentVersions } from './config/document-versions.js';
 import type { ProposalTable } from './config/proposal-table.js';
 import type { ConfigRules } from './config/rules.js';
@@ -28,6 +29,7 @@ export interface Parts extends EntryState {
   readonly znodes: ZnodeTree;
   readonly discovery: DiscoveryView;
   readonly documents: DocumentVersions;
+  readonly contentTypes: ContentTypes;
   readonly removedVersions: RemovedVersions;
   readonly releases: ReleaseTable;
   readonly proposals: ProposalTable;

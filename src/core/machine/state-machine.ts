@@ -46,6 +46,7 @@ import {
 } from './commands/all.js';
 import { readTxn } from './commands/txn.js';
 import { configAt, configHistory, configVersion } from './config/config-view.js';
+import { ContentTypes } from './config/content-types.js';
 import { DocumentVersions } from './config/document-versions.js';
 import { ProposalTable } from './config/proposal-table.js';
 import { checkPublication } from './config/publication.js';
@@ -165,6 +166,7 @@ export class StateMachine {
       secrets: new SecretView(this.keys, documents),
       compaction: this.compaction,
       documents,
+      contentTypes: new ContentTypes(() => this.parts),
       removedVersions,
       releases: new ReleaseTable(this.keys, documents, level),
       proposals,
@@ -252,6 +254,10 @@ export class StateMachine {
     | 'finishLoad'
   > {
     return this.parts.documents;
+  }
+
+  get contentTypes(): Pick<ContentTypes, 'of'> {
+    return this.parts.contentTypes;
   }
   get rules(): Omit<ConfigRules, 'write' | 'load'> {
     return this.parts.rules;

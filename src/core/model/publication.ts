@@ -27,19 +27,20 @@ export interface ConfigChange {
 }
 
 interface Documents {
-  config(namespace: string, key: string): { readonly contentType: string } | undefined;
+  readonly contentTypes: { of(namespace: string, key: string): string | undefined };
 }
 
 /** Fills in the document's existing content type. Returns the same object if the type is already correct. */
 export function withKeptType<Change extends ConfigChange>(change: Change, documents: Documents): Change {
   const { namespace, key, content, defaultType } = change;
   if (defaultType === undefined || content === 'delete') return change;
-  const contentType = documents.config(namespace, key)?.contentType ?? defaultType;
+  const contentType = documents.contentTypes.of(namespace, key) ?? defaultType;
   return contentType === content.contentType ? change : { ...change, content: { ...content, contentType } };
 }
 
 export function withKeptTypes<Changes extends Publication>(publication: Changes, documents: Documents): Changes {
-  return { ...publication, changes: publication.changes.map((change) => withKeptType(change, documents)) };
+  const changes = publication.changes.map((change) => withKeptType(change, documents));
+  return changes.every((change, at) => change === publication.changes[at]) ? publication : { ...publication, changes };
 }
 
 export interface ConfigPrecondition {

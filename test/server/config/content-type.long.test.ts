@@ -47,6 +47,14 @@ it.each(['put', 'releases.begin', 'proposals.propose'])('%s keeps a type that is
   expect(api().replica.machine.configVersion('prod', 'a', 3)?.contentType).toBe(json);
 });
 
+it('keeps the type that a promoted release has set', async () => {
+  const { config } = client();
+  await config.put('prod/a', '1', { contentType: 'text/plain' });
+  await config.releases.promote(await config.releases.begin(change(json)));
+  await config.put('prod/a', '3');
+  expect(typeOf()).toBe(json);
+});
+
 it('does not inherit the type of a document that is deleted concurrently', async () => {
   const { config } = client();
   await config.put('prod/a', {});

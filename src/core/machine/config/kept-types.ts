@@ -2,14 +2,12 @@
  * Content type inheritance. The member that received a write fills in the type from its own state, which may be stale.
  */
 
-import { revision } from '../../../base/ids.js';
 import { since } from '../../../base/levels.js';
 import { fullName } from '../../model/config-keys.js';
 import { message } from '../../model/messages/message.js';
 import { type Publication, withKeptType, withKeptTypes } from '../../model/publication.js';
 import type { Parts } from '../parts.js';
 import type { ErrorResult } from '../types.js';
-import { configAt } from './config-view.js';
 import { stale } from './staleness.js';
 
 /**
@@ -18,15 +16,11 @@ import { stale } from './staleness.js';
  */
 export function withCurrentTypes<Command extends Publication>(parts: Parts, command: Command): Command {
   if (parts.level < since.stickyContentType || command.preparedAt !== undefined) return command;
-  return withKeptTypes(command, documentsOf(parts));
+  return withKeptTypes(command, parts);
 }
 
 export function checkKeptTypes(parts: Parts, { changes }: Publication): ErrorResult | undefined {
   if (parts.level < since.stickyContentType) return undefined;
-  const outdated = changes.find((change) => withKeptType(change, documentsOf(parts)) !== change);
+  const outdated = changes.find((change) => withKeptType(change, parts) !== change);
   return outdated && stale(message('contentTypeChanged', fullName(outdated)));
-}
-
-function documentsOf(parts: Parts) {
-  return { config: (namespace: string, key: string) => configAt(parts, namespace, key, revision(0)) };
 }

@@ -40,11 +40,12 @@ export function checkVersion(
 
 /** Writes the document and its history record. Returns the new version. */
 export function publish(parts: Parts, change: ConfigChange, label: Attribution): number {
-  const { namespace, key } = change;
+  const { namespace, key, content } = change;
   const former = parts.documents.stableVersion(namespace, key);
   const replaced = change.derived ? replaceableVersion(parts, change) : undefined;
   writeDocument(parts, change);
   const version = addVersion(parts, change, label);
+  if (content !== 'delete') parts.contentTypes.published(namespace, key, content.contentType);
   if (replaced) prune(parts, change, replaced.version);
   if (parts.level < since.stableHistory) pruneIfOverdue(parts, change, former, version);
   return version;

@@ -20,7 +20,15 @@ function versionOf(s: Scene, { namespace, key }: DocumentName): number {
 }
 
 function contentOf(text: string) {
-  return { value: Buffer.from(text), contentType: 'text/plain', sha256: `of ${text}` };
+  return { value: Buffer.from(text), contentType: text === '3' ? 'text/x-ini' : 'text/plain', sha256: `of ${text}` };
+}
+
+/** Keeps the document's content type, as a put that states none does. */
+function keepingType({ machine }: Scene, change: ConfigChange): ConfigChange {
+  const { namespace, key, content } = change;
+  if (content === 'delete' || machine.level < since.stickyContentType) return change;
+  const contentType = machine.config(namespace, key)?.contentType ?? content.contentType;
+  return { ...change, content: { ...content, contentType }, defaultType: content.contentType };
 }
 
 function layeredOn(layer: DocumentName, version: number, own: string) {
@@ -34,7 +42,8 @@ function changeOf(s: Scene, name: DocumentName): ConfigChange {
   const layerVersion = name.key === 'b' && level >= since.layers ? documents.currentVersion(name.namespace, 'a') : 0;
   if (s.chance(0.2)) return change('delete');
   if (layerVersion > 0 && s.chance(0.3)) return change(layeredOn({ ...name, key: 'a' }, layerVersion, text));
-  if (!secrets.areUsedIn(name.namespace) || s.chance(0.7)) return change(contentOf(text));
+  if (!secrets.areUsedIn(name.namespace) || s.chance(0.7))
+    return text === '2' ? keepingType(s, change(contentOf(text))) : change(contentOf(text));
   const value = Buffer.concat([ENCRYPTED_PREFIX, Buffer.from(text)]);
   return change({ ...contentOf(text), value, sha256: KEYED_HASH + text });
 }

@@ -12,6 +12,7 @@ const fields = {
     'AuthTable.dnsPermissionsCache',
     'AuthTable.shared',
     'AuthTable.trustCache',
+    'ContentTypes.recent',
     'InstanceStates.parsed',
     'InstanceStates.services',
     'KeyEntry.cached',
