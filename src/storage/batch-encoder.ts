@@ -80,10 +80,10 @@ export class BatchEncoder {
     if (!last) return undefined;
     assert(this.versions >= 0, 'more versions were dropped than written');
     const state: StoredMeta = {
-      ...last.meta,
       membership: last.membership,
       chainHash: this.chain.toString(),
       versions: this.versions,
+      ...last.meta,
     };
     begin.state(this.out, this.generation);
     this.out.bytes(encodeStoredMeta(state));

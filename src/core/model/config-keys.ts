@@ -87,7 +87,7 @@ export function parseHistoryKey(key: Key): { namespace: string; key: string; ver
   const version = Number(key.slice(slash + 1));
   const document = splitNamespace(key.slice(HISTORY_ROOT.length, slash));
   if (document === undefined || !Number.isSafeInteger(version) || version < 1) return undefined;
-  return { ...document, version };
+  return { namespace: document.namespace, key: document.key, version };
 }
 
 /** The inverse of fullName. */

@@ -61,7 +61,7 @@ export async function publish<Res>(call: Call<Res>, command: PublishCommand, req
       await checkDeletions(call, { ...command, ...prepared });
     }
     const applied = await tryApply(call, withPrepared(command, prepared), requestId, attempt);
-    if (applied) return { ...applied, changes: prepared.changes, merged: prepared.merged };
+    if (applied) return { changes: prepared.changes, merged: prepared.merged, ...applied };
   }
 }
 

@@ -40,7 +40,7 @@ export function membershipRecord(members: Members): MembershipIn {
     voters: [...voters],
     outgoing: [...outgoing],
     learners: [...learners],
-    records: records?.map(({ replaces, ...record }) => ({ ...record, replaces: replaces ?? 0 })) ?? [],
+    records: records?.map(({ replaces, ...record }) => ({ replaces: replaces ?? 0, ...record })) ?? [],
     removed: [...storedRemoved(members)],
   };
 }

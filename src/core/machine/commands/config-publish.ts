@@ -22,7 +22,7 @@ export interface ConfigPublishCommand extends Publication, VersionLabel {
 }
 
 export const configPublish: CommandType<'configPublish', ConfigPublishCommand> = {
-  toMessage: (command) => ({ ...publicationToMessage(command), override: command.override }),
+  toMessage: (command) => ({ override: command.override, ...publicationToMessage(command) }),
   fromMessage: (message) => ({
     kind: 'configPublish',
     ...publicationFromMessage(message),

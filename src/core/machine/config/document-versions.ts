@@ -187,7 +187,8 @@ export class DocumentVersions {
       const entry = this.entry();
       if (entry.replacedVersions?.revision !== revision) entry.replacedVersions = { revision, versions: new Map() };
       if (versions.stable > 0) entry.replacedVersions.versions.set(`${namespace}/${key}`, versions.stable);
-      Object.assign(versions, { last: version, stable: version });
+      versions.last = version;
+      versions.stable = version;
     }
   }
 
