@@ -43,16 +43,16 @@ async function compare(row: Row, other: StoreKind, directory: string): Promise<v
     const medians = [theirs, ours].map((samples) => median(samples.map((sample) => sample[figure])).toFixed(digits));
     return [...medians, `${middle} (${low} to ${high})`];
   };
-  printLine(row.name, [...cells('cpu', 0), ...cells('medianMs', 1)]);
+  printLine(row.name, [...(row.pauseMs ? ['', '', ''] : cells('cpu', 0)), ...cells('medianMs', 1)]);
 }
 
 async function profile(row: Row, role: string, directory: string): Promise<void> {
   const side = await Side.start(quorateWith(profiledIn(directory)), directory, row);
   const profiler = await Profiler.of(side.cluster, role, directory);
   await profiler.toggle();
-  const sample = await side.measure(rounds * row.calls);
+  const medianMs = await side.run(rounds * row.calls);
   await profiler.toggle();
-  console.log(`${row.name}, of the ${role}\n\n${await profiler.report(`${row.name}.cpuprofile`, 30, { ...sample })}\n`);
+  console.log(`${row.name}, of the ${role}\n\n${await profiler.report(`${row.name}.cpuprofile`, 30, { medianMs })}\n`);
   await side.stop();
 }
 

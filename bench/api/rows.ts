@@ -15,6 +15,8 @@ export interface Row {
   readonly warmUp: number;
   /** The number of calls in each round. */
   readonly calls: number;
+  /** The pause after each call. The members' CPU time is then mostly that of idling, and is not reported. */
+  readonly pauseMs?: number;
   /** Stores what the calls need. */
   prepare(clients: Clients): Promise<Call>;
 }
@@ -32,7 +34,8 @@ export const rows: readonly Row[] = [
   { name: 'list-selector', callers: 12, warmUp: 500, calls: 150, prepare: listing(1_000, 'zone-0') },
   { name: 'get', callers, warmUp: 15_000, calls: 6_000, prepare: getting },
   { name: 'register', callers, warmUp: 10_000, calls: 2_000, prepare: registering },
-  { name: 'watch', callers: 1, warmUp: 500, calls: 100, prepare: watching },
+  // Without the pause this would be a mass start, in which members hold new instances back for up to 2 s.
+  { name: 'watch', callers: 1, warmUp: 200, calls: 40, pauseMs: 55, prepare: watching },
   { name: 'put', callers, warmUp: 15_000, calls: 5_000, prepare: putting },
   { name: 'put-1', callers: 1, warmUp: 5_000, calls: 600, prepare: putting },
   // By then the timeline and the retry records are full, so each put also evicts from them.

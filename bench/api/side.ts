@@ -1,4 +1,5 @@
 /** One side of the comparison: a fresh cluster, and the clients that make one row's calls on it. */
+import { setTimeout as delay } from 'node:timers/promises';
 import { median } from '../../test/support/median.js';
 import { Cluster, type StoreKind } from '../cluster/cluster.js';
 import { inParallel } from '../in-parallel.js';
@@ -34,19 +35,27 @@ export class Side {
       return client;
     });
     const side = new Side(cluster, row, call, clients);
-    await side.measure(row.warmUp);
+    await side.run(row.warmUp);
     return side;
   }
 
-  async measure(calls = this.row.calls): Promise<Sample> {
-    const latencies: number[] = [];
+  async measure(): Promise<Sample> {
+    const { calls } = this.row;
     const before = await rested(this.cluster);
+    const medianMs = await this.run(calls);
+    return { cpu: (1e6 * ((await rested(this.cluster)) - before)) / calls, medianMs };
+  }
+
+  /** Returns the calls' median time in ms. */
+  async run(calls: number): Promise<number> {
+    const latencies: number[] = [];
     await inParallel(calls, this.row.callers, async () => {
       const start = performance.now();
       await this.call(this.callsMade++);
       latencies.push(performance.now() - start);
+      if (this.row.pauseMs) await delay(this.row.pauseMs);
     });
-    return { cpu: (1e6 * ((await rested(this.cluster)) - before)) / calls, medianMs: median(latencies) };
+    return median(latencies);
   }
 
   async stop(): Promise<void> {
