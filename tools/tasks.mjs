@@ -22,7 +22,7 @@ const languageExample = (name, needs) => [
 const tasks = {
   verify: {
     all: [
-      'For a release candidate: runs the tasks below, except those of soak, on HEAD in a worktree, and prints one table; --affected RANGE selects tasks (3.5 h; needs root, Debian and micromamba)',
+      'For a release candidate: runs the tasks below, except those of soak, on HEAD in a worktree, and prints one table; --affected RANGE selects tasks (4.5 h; needs root, Debian and micromamba)',
       { isRunner: true },
       [...ts('tools/verify/main.ts'), 'all'],
     ],
@@ -67,7 +67,7 @@ const tasks = {
       [...ts('test/fuzz/main.ts'), '--minutes', '15'],
     ],
     compat: [
-      'Compatibility with every release (15 min; needs a full clone, Python, Go, Java and Maven)',
+      'Compatibility with every release (70 min; needs a full clone, Python, Go, Java and Maven)',
       { needs: ['full-clone', 'go', 'java', 'python'], reads: ['src/protocols', 'clients'] },
       ts('test/compat/main.ts'),
     ],
@@ -299,7 +299,7 @@ const tasks = {
 
   bench: {
     api: [
-      "A Node.js program on our own API, beside the same program on etcd; --against DIR compares checkouts (10 min)",
+      'A Node.js program on our own API, beside the same program on etcd; --against DIR compares checkouts (8 min)',
       ts('bench/api/main.ts'),
     ],
     etcd: [

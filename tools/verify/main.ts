@@ -71,7 +71,7 @@ async function run(): Promise<void> {
   const report = (line: string) => console.error(`${new Date().toTimeString().slice(0, 8)} ${line}`);
   report(`verifying ${commit.slice(0, 8)}${uncommitted ? ', without the uncommitted changes' : ''}`);
   report(`the logs are in ${results.directory}`);
-  const timeoutMs = (tier === 'soak' ? 4 : 1) * 3_600_000;
+  const timeoutMs = (tier === 'soak' ? 4 : 2) * 3_600_000;
   // The previous holder of the lock may have run some of the tasks.
   await runJobs(due().map(jobOf), { repository, commit, results, signal: interrupt.signal, report, timeoutMs });
   report(`took ${((performance.now() - started) / 60_000).toFixed(1)} min`);
