@@ -33,6 +33,7 @@ const fields = {
     'KeyIndex.largest',
     'KeyIndex.unhashed',
     'LeaseTable.leases.slot',
+    'ZnodeTree.expiring.slot',
   ],
   /** Read only by the member's own logs, reports and estimates. */
   local: ['Discovery.skipped', 'StateMachine.parts.wallMs', 'UsageTable.segments'],
