@@ -123,7 +123,7 @@ function isSame(record: MemberRecord, change: MemberChange & { kind: 'add' }): b
 export function decide(raft: Raft, clusterId: ClusterId, change: MemberChange): ChangeResponse {
   const { membership, membershipIndex, role, id, term, lastIndex } = raft.status();
   if (role !== 'leader') return { refused: 'notLeader', why: 'this member is not the leader', index: 0 };
-  // Wait for the bootstrap entry, which records the initial members. A membership change before it would omit them.
+  // A log that an earlier version began may lack the initial members. A change before they are added would omit them.
   if (membership.records === undefined)
     return { refused: 'inProgress', why: 'the initial membership is not in the log yet', index: 0 };
   if (changedMember(change, membership) !== undefined) return { refused: undefined, why: '', index: membershipIndex };

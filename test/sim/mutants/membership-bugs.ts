@@ -253,7 +253,11 @@ export const membershipBugs: readonly Mutant[] = [
         replace: '  if (membership.records === undefined && lastIndex < 0)\n',
       },
     ],
-    seeds: 150,
+    seeds: 0,
+    unit: {
+      test: 'test/replica/membership/change-request.test.ts',
+      because: 'its logs all have the initial members in the first entry, unlike those of earlier versions',
+    },
   },
   {
     name: 'unknown-leader-refused',
