@@ -24,7 +24,7 @@ import { sectionSize } from '../../wire/proto/varint.js';
 import { WireWriter } from '../../wire/proto/wire-writer.js';
 import { encodingOf, selectableOf, shareOf } from './instance-cache.js';
 import { pageToken, parsePageToken, readOfPage } from './page-token.js';
-import { instanceFilter, selectorText } from './selector.js';
+import { instanceFilter } from './selector.js';
 
 /** The field number of ListInstancesResponse.instances. */
 const instancesField = 2;
@@ -34,15 +34,14 @@ export function onListInstances(request: ListInstancesRequest, call: UnaryCall<L
   checkNamespace(namespace);
   checkServiceName(service);
   call.require(need.service('read', namespace, service));
-  const selects = instanceFilter(selector);
-  const selection = selectorText(selector);
+  const filter = instanceFilter(selector);
   const pageSize = checkLimit(request.pageSize, 'page_size', Number.POSITIVE_INFINITY, limits.pageItems);
   const paged = request.pageSize > 0;
   if (!paged && request.pageToken !== '')
     throw new QuorateError('INVALID_FIELD', 'page_size is required when page_token is set', {
       field: 'page_size',
     });
-  const list = `instances ${namespace}/${service} ${selection}`;
+  const list = `instances ${namespace}/${service} ${filter?.text ?? ''}`;
   const after =
     paged && request.pageToken !== '' ? parsePageToken(list, request.pageToken, '', 'service and selector') : undefined;
   const instances: Uint8Array[] = [];
@@ -52,7 +51,7 @@ export function onListInstances(request: ListInstancesRequest, call: UnaryCall<L
   let last: KeyVersion | undefined;
   let more = false;
   const visit = (version: KeyVersion): boolean => {
-    if (selection === '' || selects(selectableOf(version))) {
+    if (!filter || filter.matches(selectableOf(version))) {
       storedBytes += version.key.length + version.value.length;
       more = paged && instances.length > 0 && (instances.length === pageSize || storedBytes > limits.pageBytes);
       if (more) return false;

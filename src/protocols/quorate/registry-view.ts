@@ -52,16 +52,15 @@ export class RegistryView implements WatchView<KeyVersion, Content> {
 
   constructor(
     readonly ranges: readonly Span[],
-    selector: string,
-    private readonly selects: InstanceFilter,
+    private readonly filter: InstanceFilter | undefined,
   ) {
-    this.selection = `instances ${selector}`;
-    this.tracksClientState = selector !== '';
+    this.selection = `instances ${filter?.text ?? ''}`;
+    this.tracksClientState = filter !== undefined;
     this.isPopulated = ranges.map(() => false);
   }
 
   stateAt(revision: Revision): StateReader<KeyVersion> {
-    return new InstanceReader(this.ranges, revision, this.tracksClientState ? this.selects : undefined);
+    return new InstanceReader(this.ranges, revision, this.filter);
   }
 
   clientStateAt(revision: Revision): StateReader<KeyVersion> {
@@ -122,7 +121,7 @@ export class RegistryView implements WatchView<KeyVersion, Content> {
     for (const { current, existed } of updates) {
       const { key } = current;
       const instance = current.deleted ? undefined : decoded(current);
-      if (instance && this.selects(instance)) {
+      if (instance && (!this.filter || this.filter.matches(instance))) {
         updated.push(instance);
         if (this.tracksClientState) this.show(current);
       } else if (this.tracksClientState ? this.hide(key) : existed) {
@@ -222,7 +221,7 @@ class InstanceReader implements StateReader<KeyVersion> {
     spans: readonly Span[],
     revision: Revision,
     /** Undefined selects every instance, without decoding it. */
-    private readonly selects: InstanceFilter | undefined,
+    private readonly filter: InstanceFilter | undefined,
   ) {
     this.pages = new KeyPages(spans, revision, {
       keysOnly: false,
@@ -236,9 +235,9 @@ class InstanceReader implements StateReader<KeyVersion> {
   }
 
   read(machine: StateMachine): readonly KeyVersion[] {
-    const { selects } = this;
+    const { filter } = this;
     const versions = this.pages.next(machine);
-    return selects ? versions.filter((version) => selects(selectableOf(version))) : versions;
+    return filter ? versions.filter((version) => filter.matches(selectableOf(version))) : versions;
   }
 }
 

@@ -8,40 +8,41 @@ import type { Instance, InstanceSelector } from '../../wire/proto/gen/quorate.js
 /** The fields of an instance that a selector can test. */
 export type Selectable = Pick<Instance, 'status' | 'health' | 'zone' | 'version' | 'metadata'>;
 
-/** Returns true if the instance matches. */
-export type InstanceFilter = (instance: Selectable) => boolean;
+export interface InstanceFilter {
+  /** The selector in canonical form: equal strings imply equivalent selectors. */
+  readonly text: string;
+  matches(instance: Selectable): boolean;
+}
 
 /**
- * Compiles a selector to a filter. All conditions must match; an empty selector matches every instance.
+ * Compiles a selector to a filter. All conditions must match. Returns undefined for an empty selector, which matches
+ * every instance.
  * @throws QuorateError INVALID_FIELD
  */
-export function instanceFilter(selector: InstanceSelector | null): InstanceFilter {
-  if (!selector) return everything;
+export function instanceFilter(selector: InstanceSelector | null): InstanceFilter | undefined {
+  if (!selector) return undefined;
   check(selector);
+  const text = canonicalText(selector);
+  if (text === undefined) return undefined;
   const { statuses, zones, versions, healths } = selector;
   const metadata = Object.entries(selector.metadata);
   const expressions = selector.expressions.map((expression) => metadataFilter(expression, 'selector.expressions'));
-  if (selectorText(selector) === '') return everything;
-  return (instance) =>
+  const matches = (instance: Selectable): boolean =>
     (statuses.length === 0 || statuses.includes(instance.status)) &&
     (healths.length === 0 || healths.includes(instance.health)) &&
     (zones.length === 0 || zones.includes(instance.zone)) &&
     (versions.length === 0 || versions.includes(instance.version)) &&
     metadata.every(([key, value]) => Object.hasOwn(instance.metadata, key) && instance.metadata[key] === value) &&
-    expressions.every((matches) => matches(instance.metadata));
+    expressions.every((holds) => holds(instance.metadata));
+  return { text, matches };
 }
 
-/** Returns a canonical string for a selector: equal strings imply equivalent selectors. An empty selector yields ''. */
-export function selectorText(selector: InstanceSelector | null): string {
-  if (!selector) return '';
+/** Returns undefined for an empty selector. */
+function canonicalText(selector: InstanceSelector): string | undefined {
   const { statuses, zones, versions, healths, expressions } = selector;
   const sets = [statuses, zones, versions, healths, expressions].map((list) => [...new Set<unknown>(list)].sort());
   const lists = [...sets, Object.entries(selector.metadata).sort()];
-  return lists.every((list) => list.length === 0) ? '' : JSON.stringify(lists);
-}
-
-function everything(): boolean {
-  return true;
+  return lists.every((list) => list.length === 0) ? undefined : JSON.stringify(lists);
 }
 
 function check(selector: InstanceSelector): void {

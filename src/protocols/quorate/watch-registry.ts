@@ -10,7 +10,7 @@ import type { Running } from '../../server/call/message-stream.js';
 import type { StreamingCall } from '../../server/call/streaming-call.js';
 import type { WatchRegistryRequest } from '../../wire/proto/gen/quorate.js';
 import { RegistryView } from './registry-view.js';
-import { instanceFilter, selectorText } from './selector.js';
+import { instanceFilter } from './selector.js';
 import { subscribe } from './subscribe.js';
 import { SettingsWatch } from './watch-settings.js';
 import { WatchStream } from './watch-stream.js';
@@ -33,7 +33,7 @@ export function watchRegistry(request: WatchRegistryRequest, call: StreamingCall
   call.require(...(needs.length > 0 ? needs : [need.services('read', namespace)]));
   const prefixes = services.map((service) => servicePrefix(namespace, service));
   const spans = (services.length > 0 ? prefixes : [namespacePrefix(namespace)]).map(prefixRange);
-  const view = new RegistryView(spans, selectorText(selector), filter);
+  const view = new RegistryView(spans, filter);
   const subject = { kind: 'services', namespace, services } as const;
   const instances = subscribe(
     call,

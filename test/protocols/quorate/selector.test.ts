@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { instanceFilter, selectorText } from '../../../src/protocols/quorate/selector.js';
+import { instanceFilter } from '../../../src/protocols/quorate/selector.js';
 import {
   Instance,
   type InstanceIn,
@@ -20,7 +20,7 @@ const draining: InstanceIn = { id: 'b', status: 2, zone: '', version: '1.3', hea
 
 function selects(selector: InstanceSelectorIn | null, instance: InstanceIn): boolean {
   const received = selector && InstanceSelector.decode(InstanceSelector.encode(selector));
-  return instanceFilter(received)(Instance.decode(Instance.encode(instance)));
+  return instanceFilter(received)?.matches(Instance.decode(Instance.encode(instance))) ?? true;
 }
 
 test.each<[InstanceSelectorIn | null, boolean, boolean]>([
@@ -85,9 +85,9 @@ test.each<InstanceSelectorIn>([
 
 test('equivalent selectors have the same canonical text, and others do not', () => {
   const text = (selector: InstanceSelectorIn) =>
-    selectorText(InstanceSelector.decode(InstanceSelector.encode(selector)));
-  expect(text({})).toBe('');
-  expect(selectorText(null)).toBe('');
+    instanceFilter(InstanceSelector.decode(InstanceSelector.encode(selector)))?.text;
+  expect(text({})).toBeUndefined();
+  expect(instanceFilter(null)).toBeUndefined();
   expect(text({ zones: ['b', 'a', 'b'], healths: [1, 4] })).toBe(text({ zones: ['a', 'b'], healths: [4, 1] }));
   const different: InstanceSelectorIn[] = [
     { zones: ['a'] },
