@@ -21,14 +21,15 @@ type Holder = MemberSettings & NonNullable<Label['applied']>;
 /** @throws FatalError */
 export async function assertOneCluster({ members, file }: Settings, terminal: Terminal): Promise<void> {
   const sizes = await Promise.all(members.map(({ dataDirectory }) => databaseBytes(dataDirectory)));
-  if (sizes.every((size) => size === 0)) return warnAboutUnlisted(members, terminal);
-  if (members.length === 1 || sizes.every((size) => size > smallBytes)) return;
+  if (sizes.every((size) => size === undefined)) return warnAboutUnlisted(members, terminal);
+  if (members.length === 1 || sizes.every((size = 0) => size > smallBytes)) return;
   const { readLabel } = await import('../../member/repair/label.js');
   const holders: Holder[] = [];
   const empty: MemberSettings[] = [];
   for (const [at, member] of members.entries()) {
     // A member explains best why its directory is unreadable.
-    const label = sizes[at] === 0 ? { isUsed: false } : await readLabel(member.dataDirectory).catch(() => undefined);
+    const label =
+      sizes[at] === undefined ? { isUsed: false } : await readLabel(member.dataDirectory).catch(() => undefined);
     if (label?.applied?.membership.records) holders.push({ ...member, ...label.applied });
     else if (label?.isUsed === false) empty.push(member);
   }
@@ -55,7 +56,7 @@ async function warnAboutUnlisted(members: readonly MemberSettings[], terminal: T
   for (const parent of new Set(members.map(({ dataDirectory }) => path.dirname(dataDirectory)))) {
     const unlisted: string[] = [];
     for (const name of await readdir(parent).catch(() => []))
-      if (/^[\w-]+$/.test(name) && (await databaseBytes(path.join(parent, name))) > 0) unlisted.push(name);
+      if (/^[\w-]+$/.test(name) && (await databaseBytes(path.join(parent, name))) !== undefined) unlisted.push(name);
     if (unlisted.length > 0)
       terminal.writeError(
         `warning: starting an empty cluster, although ${parent} has other members' data. ${renameAdvice(unlisted)}`.trim(),
@@ -67,18 +68,13 @@ function historyOf({ membership, era }: Holder): History {
   return committedHistory(membership, era);
 }
 
-async function databaseBytes(directory: string): Promise<number> {
+/** Returns undefined if the directory holds no database. */
+async function databaseBytes(directory: string): Promise<number | undefined> {
   const names = await readdir(directory).catch(() => []);
   const files = names.filter((name) => /\.(?:ldb|log)$/.test(name)).map((name) => path.join(directory, name));
-  const sizes = await Promise.all(
-    files.map((each) =>
-      stat(each).then(
-        ({ size }) => size + 1,
-        () => 0,
-      ),
-    ),
-  );
-  return sizes.reduce((sum, size) => sum + size, 0);
+  const stats = await Promise.all(files.map((each) => stat(each).catch(() => undefined)));
+  const sizes = stats.flatMap((each) => each?.size ?? []);
+  return sizes.length === 0 ? undefined : sizes.reduce((sum, size) => sum + size);
 }
 
 function separateError(sides: readonly (readonly Holder[])[], file: string): FatalError {
