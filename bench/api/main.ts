@@ -1,12 +1,10 @@
 /** Compares a Node.js program on Quorate's own API with the same program on etcd. bench/README.md has the method. */
-import path from 'node:path';
 import { parseArgs } from 'node:util';
 import { temporaryDirectory } from '../../src/testing/cleanup.js';
 import { median } from '../../test/support/median.js';
 import { parseInteger } from '../arguments.js';
-import type { StoreKind } from '../cluster/cluster.js';
-import { etcdWith } from '../cluster/etcd.js';
 import { quorate, quorateWith } from '../cluster/quorate.js';
+import { choose, commonOptions, measureRounds } from '../compare/client-programs.js';
 import { Profiler, profiledIn } from '../profile/profiler.js';
 import { type Row, rows } from './rows.js';
 import { type Sample, Side } from './side.js';
@@ -17,10 +15,8 @@ const usageText = `npm run bench -- api [options]
   --against DIR      compare with another built checkout instead of etcd
   --profile MEMBER   profile Quorate's leader or follower under each row, and write ROW.cpuprofile`;
 
-const text = { type: 'string' } as const;
-const { values } = parseArgs({
-  options: { only: text, rounds: text, against: text, profile: text, help: { type: 'boolean', default: false } },
-});
+const { values } = parseArgs({ options: { ...commonOptions, rounds: { type: 'string' } } });
+const { chosen, other } = choose(values, rows, usageText);
 const rounds = parseInteger('rounds', values.rounds) ?? 5;
 
 function printLine(name: string, cells: readonly string[]): void {
@@ -28,15 +24,10 @@ function printLine(name: string, cells: readonly string[]): void {
   console.log(name.padEnd(14) + cells.map((cell, column) => cell.padStart(widths[column] ?? 0)).join(''));
 }
 
-async function compare(row: Row, other: StoreKind, directory: string): Promise<void> {
-  const [theirs, ours]: [Sample[], Sample[]] = [[], []];
-  const turns = [
-    { side: await Side.start(other, directory, row), samples: theirs },
-    { side: await Side.start(quorate, directory, row), samples: ours },
-  ];
-  for (let round = 0; round < rounds; round++, turns.reverse())
-    for (const { side, samples } of turns) samples.push(await side.measure());
-  for (const { side } of turns) await side.stop();
+async function compare(row: Row, directory: string): Promise<void> {
+  const sides = [await Side.start(other, directory, row), await Side.start(quorate, directory, row)] as const;
+  const { theirs, ours } = await measureRounds(rounds, ...sides, (side) => side.measure());
+  for (const side of sides) await side.stop();
   const cells = (figure: keyof Sample, digits: number): string[] => {
     const ratios = ours.map((sample, round) => sample[figure] / (theirs[round]?.[figure] ?? Number.NaN));
     const [middle, low, high] = [median(ratios), Math.min(...ratios), Math.max(...ratios)].map((n) => n.toFixed(2));
@@ -56,31 +47,12 @@ async function profile(row: Row, role: string, directory: string): Promise<void>
   await side.stop();
 }
 
-async function main(): Promise<number> {
-  const only = values.only?.split(',') ?? rows.map(({ name }) => name);
-  const chosen = rows.filter(({ name }) => only.includes(name));
-  if (values.help || chosen.length !== only.length || !['leader', 'follower', undefined].includes(values.profile)) {
-    console.log(usageText);
-    return values.help ? 0 : 2;
-  }
-  const directory = temporaryDirectory('bench-api-');
-  if (values.profile !== undefined) {
-    for (const row of chosen) await profile(row, values.profile, directory);
-    return 0;
-  }
-  const other =
-    values.against === undefined ? etcdWith(false) : quorateWith({ checkout: path.resolve(values.against) });
-  const missing = other.missing();
-  if (missing !== undefined) {
-    console.error(missing);
-    return 2;
-  }
+const directory = temporaryDirectory('bench-api-');
+if (values.profile === undefined) {
   console.log(`other: ${other.name} ${other.version()}; Node.js ${process.version}; ratios are Quorate / other`);
   printLine('', ['CPU time per', 'call, µs', '', 'median', 'time, ms', '']);
   printLine('', ['other', 'Quorate', 'ratio (range)', 'other', 'Quorate', 'ratio (range)']);
-  for (const row of chosen) await compare(row, other, directory);
-  return 0;
-}
-
+  for (const row of chosen) await compare(row, directory);
+} else for (const row of chosen) await profile(row, values.profile, directory);
 // Exits explicitly, because a cluster whose setup failed would keep the process alive.
-process.exit(await main());
+process.exit();

@@ -1,15 +1,19 @@
 /**
  * Measures two sides that cannot run at once. The order alternates with each pair, so that host drift favors neither.
  */
-import type { Sample, Side } from './comparison.js';
+
+export interface Pair<Sample> {
+  readonly old: Sample;
+  readonly new: Sample;
+}
 
 /** `isOver` is called before each pair. */
-export async function* inTurns<T>(
-  old: T,
-  now: T,
-  measure: (side: T) => Promise<Side>,
+export async function* inTurns<Side, Sample>(
+  old: Side,
+  now: Side,
+  measure: (side: Side) => Promise<Sample>,
   isOver: () => boolean,
-): AsyncGenerator<Sample> {
+): AsyncGenerator<Pair<Sample>> {
   for (let oldFirst = true; !isOver(); oldFirst = !oldFirst) {
     const first = await measure(oldFirst ? old : now);
     const second = await measure(oldFirst ? now : old);

@@ -8,8 +8,8 @@ import { buildGoLoad } from '../../test/support/etcd-programs.js';
 import { median } from '../../test/support/median.js';
 import { parseInteger } from '../arguments.js';
 import type { StoreKind } from '../cluster/cluster.js';
-import { etcdWith } from '../cluster/etcd.js';
 import { quorate, quorateWith } from '../cluster/quorate.js';
+import { choose, commonOptions, measureRounds } from '../compare/client-programs.js';
 import { Profiler, profiledIn } from '../profile/profiler.js';
 import { type Sample, Side } from './side.js';
 
@@ -37,16 +37,13 @@ const usageText = `npm run bench -- go-client [options]
 
 const { values } = parseArgs({
   options: {
-    only: { type: 'string' },
+    ...commonOptions,
     runs: { type: 'string' },
     seconds: { type: 'string' },
     callers: { type: 'string' },
     connections: { type: 'string' },
     'no-deadline': { type: 'boolean', default: false },
     load: { type: 'string' },
-    against: { type: 'string' },
-    profile: { type: 'string' },
-    help: { type: 'boolean', default: false },
   },
 });
 const runs = parseInteger('runs', values.runs) ?? 3;
@@ -54,10 +51,13 @@ const ms = 1_000 * (parseInteger('seconds', values.seconds) ?? 3);
 const callers = parseInteger('callers', values.callers) ?? 512;
 const connections = parseInteger('connections', values.connections) ?? 24;
 const timeoutMs = values['no-deadline'] ? 0 : 30_000;
-const only = values.only?.split(',') ?? rows.map(({ name }) => name);
-const jobs = rows
-  .filter(({ name }) => only.includes(name))
-  .map(({ alone, ...row }) => ({ ...row, timeoutMs, callers: alone ? 1 : callers, ms: alone ? ms / 4 : ms }));
+const { chosen, other: otherKind } = choose(values, rows, usageText);
+const jobs = chosen.map(({ alone, ...row }) => ({
+  ...row,
+  timeoutMs,
+  callers: alone ? 1 : callers,
+  ms: alone ? ms / 4 : ms,
+}));
 
 const columns: readonly (readonly [title: string, figure: keyof Sample, digits: number])[] = [
   ['member CPU, µs', 'cpu', 1],
@@ -76,12 +76,9 @@ async function compare(other: Side, own: Side): Promise<void> {
     columns.map(([title]) => title),
   );
   for (const job of jobs) {
-    const [theirs, ours]: [Sample[], Sample[]] = [[], []];
-    const turns = [[other, theirs] as const, [own, ours] as const];
     // The warm-up takes a whole run, because V8 compiles by the number of calls, and this client makes few.
-    for (const [side] of turns) await side.measure(job);
-    for (let run = 0; run < runs; run++, turns.reverse())
-      for (const [side, samples] of turns) samples.push(await side.measure(job));
+    for (const side of [other, own]) await side.measure(job);
+    const { theirs, ours } = await measureRounds(runs, other, own, (side) => side.measure(job));
     const figures = (samples: readonly Sample[]) =>
       columns.map(([, figure, digits]) => median(samples.map((sample) => sample[figure])).toFixed(digits));
     const ratios = (figure: keyof Sample) =>
@@ -110,19 +107,7 @@ async function profile(side: Side, role: string, directory: string): Promise<voi
   }
 }
 
-async function main(): Promise<number> {
-  const isValid = jobs.length === only.length && ['leader', 'follower', undefined].includes(values.profile);
-  if (values.help || !isValid) {
-    console.log(usageText);
-    return values.help ? 0 : 2;
-  }
-  const other =
-    values.against === undefined ? etcdWith(false) : quorateWith({ checkout: path.resolve(values.against) });
-  const missing = values.profile === undefined ? other.missing() : undefined;
-  if (missing !== undefined) {
-    console.error(missing);
-    return 2;
-  }
+async function main(): Promise<void> {
   const program = values.load === undefined ? buildGoLoad() : path.resolve(values.load);
   const directory = mkdtempSync(path.join(tmpdir(), 'bench-go-client-'));
   process.on('exit', () => rmSync(directory, { recursive: true, force: true }));
@@ -133,13 +118,13 @@ async function main(): Promise<number> {
     return side;
   };
   try {
-    if (values.profile === undefined) await compare(await start(other), await start(quorate));
+    if (values.profile === undefined) await compare(await start(otherKind), await start(quorate));
     else await profile(await start(quorateWith(profiledIn(directory))), values.profile, directory);
-    return 0;
   } finally {
     await Promise.all(sides.map((side) => side.stop()));
   }
 }
 
+await main();
 // Exits explicitly, because a cluster whose setup failed would keep the process alive.
-process.exit(await main());
+process.exit();
