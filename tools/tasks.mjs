@@ -47,7 +47,7 @@ const tasks = {
       [...ts('test/sim/main.ts'), '--fleet', '--rates', '--keep-going'],
     ],
     planted: [
-      'The chaos tests detect every planted bug (6 min)',
+      'The chaos tests detect every planted bug (9 min)',
       { tier: 'soak', reads: adapters('consul', 'etcd', 'eureka', 'zookeeper') },
       [...ts('test/chaos/main.ts'), '--planted'],
     ],
