@@ -1,5 +1,6 @@
 /** The samples of one row, and their statistics. */
 import { type Estimate, estimate, minSamples } from './statistics.js';
+import type { Pair } from './turns.js';
 
 export interface Side {
   /** CPU time per request in microseconds, summed over all members. */
@@ -10,10 +11,7 @@ export interface Side {
 }
 
 /** A paired measurement of both sides under the same load, on processes that no other sample shares. */
-export interface Sample {
-  readonly old: Side;
-  readonly new: Side;
-}
+export type Sample = Pair<Side>;
 
 /** A ratio of the new side to the old one, and its 95 % interval. */
 export type Ratio = Estimate;
