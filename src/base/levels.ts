@@ -12,7 +12,7 @@
  * - before proposing a new command, writing a new record type, or sending a new message to another member.
  *
  * Add each difference to `since` with the next level, so that clusters running a commit between two releases also
- * upgrade safely. Released levels never change: test/replica/levels replays a log from each of them. Levels up to 22
+ * upgrade safely. Released levels never change: test/replica/levels replays a log from each of them. Levels up to 23
  * are released (test/compat/releases.ts).
  */
 export const since = {
