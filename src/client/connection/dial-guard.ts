@@ -1,13 +1,60 @@
+/** Control over the sockets of one grpc-js client, which has no connect timeout, and closes no socket that is still connecting. */
+import { setMaxListeners } from 'node:events';
+import type { Socket } from 'node:net';
 import { ChannelCredentials, type experimental } from '@grpc/grpc-js';
 
 type ConnectorArguments = Parameters<ChannelCredentials['_createSecureConnector']>;
+
+export class DialGuard {
+  private controller = newController();
+
+  /** @param onConnected called for each TCP connection, before any handshake */
+  constructor(private readonly onConnected?: (socket: Socket) => void) {}
+
+  /** Makes `abort()` apply to these addresses. grpc-js passes an address to `net.connect` as its options. */
+  guardAddresses({ addresses }: experimental.Endpoint): experimental.Endpoint {
+    const signalOf = () => this.controller.signal;
+    return {
+      addresses: addresses.map((address) => ({
+        ...address,
+        get signal() {
+          return signalOf();
+        },
+      })),
+    };
+  }
+
+  guardCredentials(credentials: ChannelCredentials): ChannelCredentials {
+    return new GuardedCredentials(credentials, this.onConnected);
+  }
+
+  /** Exempts the sockets so far from `abort()`, so that their calls can finish. */
+  release(): void {
+    this.controller = newController();
+  }
+
+  /** Destroys the sockets that have not been released. */
+  abort(): void {
+    this.controller.abort();
+  }
+}
+
+function newController(): AbortController {
+  const controller = new AbortController();
+  // Each address of a name adds a listener.
+  setMaxListeners(0, controller.signal);
+  return controller;
+}
 
 /**
  * Credentials that keep a closed grpc-js client from dialing. Closing one during its backoff leaves the timer running, so
  * it would dial once more, and never close that connection. The credentials are the only hook before a dial.
  */
-export class DialGuard extends ChannelCredentials {
-  constructor(private readonly inner: ChannelCredentials) {
+class GuardedCredentials extends ChannelCredentials {
+  constructor(
+    private readonly inner: ChannelCredentials,
+    private readonly onConnected: ((socket: Socket) => void) | undefined,
+  ) {
     super();
   }
 
@@ -24,7 +71,12 @@ export class DialGuard extends ChannelCredentials {
     let isClosed = false;
     return {
       waitForReady: () => (isClosed ? Promise.reject(new Error('the client is closed')) : connector.waitForReady()),
-      connect: (socket) => connector.connect(socket),
+      connect: (socket) => {
+        // An abort is an error, for which grpc-js does not listen in every phase.
+        socket.on('error', () => {});
+        this.onConnected?.(socket);
+        return connector.connect(socket);
+      },
       getCallCredentials: () => connector.getCallCredentials(),
       destroy: () => {
         isClosed = true;

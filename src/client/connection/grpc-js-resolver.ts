@@ -1,29 +1,32 @@
 /**
  * Resolves a member's host name for grpc-js. Every redial opens a new client (redialer.ts), whose own DNS resolver would
- * know nothing of earlier lookups.
+ * know nothing of earlier lookups. An IP address comes this way too, so that its attempts can be aborted (dial-guard.ts).
  */
-import { isIP } from 'node:net';
 import { type ChannelOptions, experimental, type StatusObject } from '@grpc/grpc-js';
+import type { DialGuard } from './dial-guard.js';
 import { LastAddresses } from './last-addresses.js';
-import { hostOf } from './tls.js';
 
 type Endpoints = experimental.Endpoint[];
 
 const scheme = 'quorate-member';
 const addressesOption = 'quorate.last_addresses';
+const guardOption = 'quorate.dial_guard';
 /** As in grpc-js. Without a limit, a failed connection and the lookup that it asks for would trigger each other. */
 const minLookupIntervalMs = 30_000;
 
 export interface Target {
   readonly uri: string;
-  readonly options: ChannelOptions;
+  optionsFor(guard: DialGuard): ChannelOptions;
 }
 
 /** Returns the target for all clients of one "host:port". */
 export function targetOf(address: string): Target {
-  if (isIP(hostOf(address)) !== 0) return { uri: address, options: {} };
   experimental.registerResolver(scheme, MemberResolver);
-  return { uri: `${scheme}:${address}`, options: { [addressesOption]: new LastAddresses<Endpoints>() } };
+  const addresses = new LastAddresses<Endpoints>();
+  return {
+    uri: `${scheme}:${address}`,
+    optionsFor: (guard) => ({ [addressesOption]: addresses, [guardOption]: guard }),
+  };
 }
 
 class MemberResolver implements experimental.Resolver {
@@ -47,7 +50,9 @@ class MemberResolver implements experimental.Resolver {
     const report = (result: experimental.StatusOr<Endpoints>): void => {
       if (this.lookup === lookup) this.listener(result, {}, null, '');
     };
-    const onResolved = (endpoints: Endpoints) => report(experimental.statusOrFromValue(endpoints));
+    const guard: DialGuard = this.options[guardOption];
+    const onResolved = (endpoints: Endpoints) =>
+      report(experimental.statusOrFromValue(endpoints.map((each) => guard.guardAddresses(each))));
     const addresses: LastAddresses<Endpoints> = this.options[addressesOption];
     addresses
       .resolve(() => this.lookUp(), onResolved)

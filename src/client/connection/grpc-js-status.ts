@@ -4,6 +4,9 @@ import type { CallFailure } from '../errors.js';
 
 export type CallStatus = StatusObject & Pick<CallFailure, 'isUnsent'>;
 
+/** The details of a call whose connection attempt was abandoned, or took too long for it. */
+export const connectTimedOut = 'timed out connecting';
+
 const notConnected = /^No connection established(?:\. Last error: (?:Error: )?(.*?)\.? Resolution note: .*)?$/s;
 const notResolved = /^Name resolution failed/;
 const closedEarly = 'Channel closed before call started';
@@ -16,7 +19,7 @@ export function withUnsent(ended: StatusObject): CallStatus {
   if (code === status.DEADLINE_EXCEEDED && stillConnecting.test(details)) return { ...ended, isUnsent: true };
   if (code !== status.UNAVAILABLE) return ended;
   if (notResolved.test(details)) return unsent(ended, 'name resolution failed');
-  if (details === closedEarly) return unsent(ended, details);
+  if (details === closedEarly) return unsent(ended, connectTimedOut);
   const found = notConnected.exec(details);
   return found ? unsent(ended, found[1] ?? details) : ended;
 }

@@ -11,12 +11,13 @@ import {
 import { limits } from '../../base/limits.js';
 import type { SentMetadata } from '../../net/grpc/call-headers.js';
 import type { Tuning } from '../options.js';
-import { DialGuard } from './dial-guard.js';
+import type { DialGuard } from './dial-guard.js';
 import { type Target, targetOf } from './grpc-js-resolver.js';
+import { connectTimedOut } from './grpc-js-status.js';
 import { opaque } from './opaque.js';
 import { type ChannelCallOptions, connectionDropped, ProbedChannel } from './probed-channel.js';
 import { hostOf, type LoadedTls, loadTls, pem, type TlsOptions } from './tls.js';
-import type { OpenTransport } from './transport.js';
+import type { Cancellable, OpenTransport } from './transport.js';
 
 const identity = (bytes: Buffer): Buffer => bytes;
 
@@ -36,7 +37,6 @@ function openChannel(address: string, target: Target, tls: TlsOptions | undefine
   let security = secureChannel(address, tls);
   const haveCredentialsChanged = () => loadTls(tls) !== security.loaded;
   const options: ChannelOptions = {
-    ...target.options,
     'grpc.enable_channelz': 0,
     'grpc.enable_http_proxy': 0,
     // The client does its own retries, which can fail over to other members.
@@ -47,10 +47,15 @@ function openChannel(address: string, target: Target, tls: TlsOptions | undefine
     'grpc.keepalive_time_ms': backstopPingMs,
     'grpc.keepalive_timeout_ms': tuning.pingTimeoutMs,
   };
-  const open = (more: ClientOptions) => {
+  const open = (more: ClientOptions, guard: DialGuard) => {
     // Every redial opens a client, which need not parse the same certificates again.
     if (haveCredentialsChanged()) security = secureChannel(address, tls);
-    return new Client(target.uri, new DialGuard(security.credentials), { ...options, ...security.options, ...more });
+    return new Client(target.uri, guard.guardCredentials(security.credentials), {
+      ...target.optionsFor(guard),
+      ...options,
+      ...security.options,
+      ...more,
+    });
   };
   return new ProbedChannel(open, tuning, tls && haveCredentialsChanged);
 }
@@ -59,6 +64,7 @@ export const grpcJsTransport: OpenTransport = (address, tls, tuning) => {
   const target = targetOf(address);
   const channel = openChannel(address, target, tls, tuning);
   let slowLinkChannel: ProbedChannel | undefined;
+  let isClosed = false;
   const clientFor = (request: Buffer): Client => {
     if (!dropped.has(request)) return channel.client;
     slowLinkChannel ??= openChannel(address, target, tls, { ...tuning, pingTimeoutMs: slowLinkPingTimeoutMs });
@@ -67,20 +73,25 @@ export const grpcJsTransport: OpenTransport = (address, tls, tuning) => {
   return {
     unary: ({ path, response }, request, sent, deadline, done, isPinned) => {
       const lateAt = performance.now() + tuning.pingTimeoutMs;
+      const options: ChannelCallOptions = { deadline, isPinned };
+      let isCancelled = false;
+      const send = (): Cancellable =>
+        clientFor(request).makeUnaryRequest(path, identity, response.decode, request, metadataOf(sent), options, onEnd);
       const onEnd: typeof done = (failure, reply) => {
         if (failure?.details === connectionDropped && performance.now() >= lateAt) dropped.add(request);
-        done(failure, reply);
+        // The call waited for an attempt that another one has replaced.
+        if (isPinned && failure?.isUnsent && failure.details === connectTimedOut && !isClosed && !isCancelled)
+          call = send();
+        else done(failure, reply);
       };
-      const options: ChannelCallOptions = { deadline, isPinned };
-      return clientFor(request).makeUnaryRequest(
-        path,
-        identity,
-        response.decode,
-        request,
-        metadataOf(sent),
-        options,
-        onEnd,
-      );
+      let call = send();
+      if (!isPinned) return call;
+      return {
+        cancel: () => {
+          isCancelled = true;
+          call.cancel();
+        },
+      };
     },
     serverStream: (method, request, sent) =>
       opaque(
@@ -95,6 +106,7 @@ export const grpcJsTransport: OpenTransport = (address, tls, tuning) => {
     duplexStream: ({ path, request, response }, sent) =>
       opaque(channel.client.makeBidiStreamRequest(path, request.encode, response.decode, metadataOf(sent))),
     close: () => {
+      isClosed = true;
       channel.close();
       slowLinkChannel?.close();
     },

@@ -13,7 +13,8 @@ import {
   status,
 } from '@grpc/grpc-js';
 import type { Tuning } from '../options.js';
-import { type CallStatus, isOutOfStreamIds, unsent, withUnsent } from './grpc-js-status.js';
+import type { DialGuard } from './dial-guard.js';
+import { type CallStatus, connectTimedOut, isOutOfStreamIds, unsent, withUnsent } from './grpc-js-status.js';
 import { Redialer, type RedialTuning } from './redialer.js';
 
 /** The details of the error with which the calls on a dead connection fail. grpc-js uses the same. */
@@ -38,17 +39,23 @@ export class ProbedChannel {
   private isClosed = false;
 
   constructor(
-    open: (options: ClientOptions) => Client,
+    open: (options: ClientOptions, guard: DialGuard) => Client,
     private readonly tuning: RedialTuning & Pick<Tuning, 'pingMs' | 'pingTimeoutMs'>,
     private readonly haveCredentialsChanged?: () => boolean,
   ) {
-    this.redialer = new Redialer((options) => open({ ...options, interceptors: [this.intercept] }), tuning);
+    this.redialer = new Redialer(
+      (options, guard) => open({ ...options, interceptors: [this.intercept] }, guard),
+      tuning,
+      () => this.calls.size > 0,
+    );
   }
 
   /** The client for a new call. A client's credentials are fixed, so one that must connect again may be replaced. */
   get client(): Client {
     const { redialer, haveCredentialsChanged, isClosed } = this;
     if (haveCredentialsChanged && !isClosed && !redialer.isReady && haveCredentialsChanged()) redialer.replace();
+    // This may replace the client, so it comes first.
+    redialer.onCall();
     return redialer.client;
   }
 
@@ -81,7 +88,7 @@ export class ProbedChannel {
     if (!isPinned)
       this.redialer.limitWait(() => {
         hasWaitedTooLong = true;
-        call.cancelWithStatus(status.UNAVAILABLE, 'timed out connecting');
+        call.cancelWithStatus(status.UNAVAILABLE, connectTimedOut);
       });
     if (!this.timer) this.awaitSilence(performance.now());
     return call;

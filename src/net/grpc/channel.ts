@@ -2,14 +2,14 @@
 import type { Socket } from 'node:net';
 import { localStatus, type Origin } from './call-headers.js';
 import { ClientConnection } from './client-connection.js';
+import { type DialTiming, HedgedDial } from './hedged-dial.js';
 import { type CallEvents, type CallLimits, type CallRequest, OutgoingCall } from './outgoing-call.js';
 import type { SessionOptions } from './session.js';
 import { UNAVAILABLE } from './status.js';
 
-export interface ChannelOptions extends SessionOptions, CallLimits, Origin {
+/** A connection attempt lasts until the server's SETTINGS frame arrives. */
+export interface ChannelOptions extends SessionOptions, CallLimits, Origin, DialTiming {
   dial(): Socket;
-  /** The connect timeout, which runs until the server's SETTINGS frame arrives. */
-  readonly connectMs: number;
   /** Initial reconnect backoff, doubled after each failed attempt. Calls fail immediately during the backoff. */
   readonly reconnectStartMs: number;
   readonly reconnectCapMs: number;
@@ -20,16 +20,26 @@ export class Channel {
   /** Calls that have no stream yet, oldest first. */
   private readonly waiting = new Set<OutgoingCall>();
   private connection: ClientConnection | undefined;
-  private connecting: NodeJS.Timeout | undefined;
+  private readonly dial: HedgedDial<ClientConnection>;
   private failed: { readonly reason: string; readonly at: number; readonly waitMs: number } | undefined;
 
-  constructor(private readonly options: ChannelOptions) {}
+  constructor(private readonly options: ChannelOptions) {
+    this.dial = new HedgedDial(
+      {
+        open: () => this.open(),
+        abandon: (attempt) => attempt.retire('the connection attempt was abandoned'),
+        isWanted: () => this.waiting.size > 0,
+        onTimeout: (limitMs) => this.onFailed(`no response within ${limitMs} ms`),
+      },
+      options,
+    );
+  }
 
   call(request: CallRequest, events: CallEvents): OutgoingCall {
     const call = new OutgoingCall(request, this.options, events, this.forget);
     this.calls.add(call);
     this.waiting.add(call);
-    this.connection?.socket.ref();
+    for (const { socket } of this.connections) socket.ref();
     this.advance();
     return call;
   }
@@ -38,14 +48,19 @@ export class Channel {
   close(): void {
     this.waiting.clear();
     for (const call of this.calls) call.cancel();
+    this.dial.stop();
     this.connection?.retire('the channel was closed');
+  }
+
+  private get connections(): ClientConnection[] {
+    return this.connection ? [this.connection] : this.dial.attempts;
   }
 
   private readonly forget = (call: OutgoingCall): void => {
     this.calls.delete(call);
     this.waiting.delete(call);
     // An idle connection must not keep the process alive.
-    if (this.calls.size === 0) this.connection?.socket.unref();
+    if (this.calls.size === 0) for (const { socket } of this.connections) socket.unref();
   };
 
   private advance(): void {
@@ -59,8 +74,8 @@ export class Channel {
   }
 
   private connect(): void {
-    const { options, failed } = this;
-    if (failed && performance.now() < failed.at + failed.waitMs) {
+    const { failed } = this;
+    if (failed && !this.dial.isActive && performance.now() < failed.at + failed.waitMs) {
       // Fail asynchronously, or a caller that retries immediately would starve the event loop.
       const rejected = [...this.waiting];
       this.waiting.clear();
@@ -69,30 +84,46 @@ export class Channel {
       });
       return;
     }
-    const connection = new ClientConnection(options.dial(), options, {
-      onCapacity: () => this.onRoom(),
-      onRetired: (reason) => this.onRetired(connection, reason),
-    });
-    this.connection = connection;
-    this.connecting = setTimeout(
-      () => connection.retire(`no response within ${options.connectMs} ms`),
-      options.connectMs,
-    ).unref();
+    this.dial.request();
   }
 
-  private onRoom(): void {
-    if (!this.connection?.acceptsCalls) return;
-    clearTimeout(this.connecting);
+  private open(): ClientConnection {
+    const socket = this.options.dial();
+    const connection = new ClientConnection(socket, this.options, {
+      onCapacity: () => this.onRoom(connection),
+      onRetired: (reason) => this.onRetired(connection, reason),
+    });
+    socket.once('connect', () => this.dial.onConnected(connection, socket));
+    return connection;
+  }
+
+  private onRoom(connection: ClientConnection): void {
+    if (!connection.acceptsCalls) return;
+    if (connection !== this.connection) {
+      this.connection = connection;
+      this.dial.onReady(connection);
+    }
     this.advance();
   }
 
-  private onRetired({ wasUsed }: ClientConnection, reason: string): void {
+  private onRetired(connection: ClientConnection, reason: string): void {
+    if (connection !== this.connection) {
+      if (this.dial.forget(connection) && !this.dial.isActive) this.onFailed(reason);
+      return;
+    }
+    this.connection = undefined;
+    if (!connection.wasUsed) {
+      this.onFailed(reason);
+      return;
+    }
+    this.failed = undefined;
+    this.advance();
+  }
+
+  private onFailed(reason: string): void {
     const { reconnectStartMs, reconnectCapMs } = this.options;
     const waitMs = this.failed ? Math.min(2 * this.failed.waitMs, reconnectCapMs) : reconnectStartMs;
-    clearTimeout(this.connecting);
-    this.connection = undefined;
-    this.failed = wasUsed ? undefined : { reason, at: performance.now(), waitMs };
-    if (wasUsed) this.advance();
-    else for (const call of this.waiting) call.finish(localStatus(UNAVAILABLE, reason));
+    this.failed = { reason, at: performance.now(), waitMs };
+    for (const call of [...this.waiting]) call.finish(localStatus(UNAVAILABLE, reason));
   }
 }

@@ -12,9 +12,8 @@ import { hostOf, secureContext, type TlsOptions } from '../../client/connection/
 import type { OpenTransport } from '../../client/connection/transport.js';
 import type { Tuning } from '../../client/options.js';
 import { Channel } from '../../net/grpc/channel.js';
+import { defaultDialTiming } from '../../net/grpc/hedged-dial.js';
 import { MessageStream } from './message-stream.js';
-
-const connectMs = 20_000;
 
 type Timings = Pick<Tuning, 'reconnectStartMs' | 'reconnectCapMs' | 'pingMs' | 'pingTimeoutMs'>;
 
@@ -34,7 +33,7 @@ export function openChannel(
     dial: () => dial(address, secureContext(tls), lookup),
     messageBytes,
     windowBytes: limits.clientWindowBytes,
-    connectMs,
+    ...defaultDialTiming,
     reconnectStartMs: tuning.reconnectStartMs,
     reconnectCapMs: tuning.reconnectCapMs,
     keepaliveTimeMs: tuning.pingMs,

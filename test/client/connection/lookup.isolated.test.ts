@@ -70,14 +70,14 @@ describe.each(transports)('%s', (_name, open) => {
     await reach('success');
   });
 
-  it('uses them if a lookup hangs, and starts no others meanwhile', async () => {
+  it('uses them if a lookup hangs, and starts another only every 30 s', async () => {
     const { resolver, reach, restart } = await start(open, at('127.0.0.1'));
     await reach('success');
     resolver.lookup = () => new Promise(() => {});
-    const before = resolver.lookups;
+    const [before, startedAt] = [resolver.lookups, performance.now()];
     await restart();
     await reach('success');
-    expect(resolver.lookups).toBe(before + 1);
+    expect(resolver.lookups - before).toBeLessThanOrEqual(1 + (performance.now() - startedAt) / 30_000);
   });
 
   it('follows a name to a new address, also if every lookup is slow', async () => {
