@@ -4,26 +4,40 @@ import { fileURLToPath } from 'node:url';
 import { credentials, loadPackageDefinition, Metadata, status } from '@grpc/grpc-js';
 import { loadSync } from '@grpc/proto-loader';
 
-const definition = loadSync(['quorate/v1/config.proto', 'quorate/v1/registry.proto'], {
+const definition = loadSync(['quorate/v1/config.proto', 'quorate/v1/registry.proto', 'google/rpc/status.proto'], {
   includeDirs: [fileURLToPath(new URL('../../proto', import.meta.url))],
   longs: String, // 64-bit integers may not fit in a JavaScript number.
   enums: String,
   defaults: true,
 });
-const { ConfigService, RegistryService } = loadPackageDefinition(definition).quorate.v1;
+const { quorate, google } = loadPackageDefinition(definition);
+const { ConfigService, RegistryService } = quorate.v1;
 
 export const requestTimeoutMs = 2_000;
 const firstBackoffMs = 100;
-const maxBackoffMs = 2_000;
+const maxBackoffMs = 1_000;
 const channelOptions = { 'grpc.max_reconnect_backoff_ms': maxBackoffMs, 'grpc.keepalive_time_ms': 30_000 };
-const retryable = new Set([
-  status.UNAVAILABLE,
-  status.DEADLINE_EXCEEDED,
-  status.RESOURCE_EXHAUSTED,
-  // grpc-js reports some broken connections with these codes.
-  status.CANCELLED,
-  status.INTERNAL,
-]);
+
+/** Returns the error's detail of type `google.rpc.ErrorInfo` or `google.rpc.RetryInfo`, if it has one. */
+function detailOf(error, type) {
+  const [bytes] = error.metadata?.get('grpc-status-details-bin') ?? [];
+  const { details = [] } = bytes ? google.rpc.Status.deserialize(bytes) : {};
+  const detail = details.find((each) => each.type_url === `type.googleapis.com/google.rpc.${type}`);
+  return detail && google.rpc[type].deserialize(detail.value);
+}
+
+function isMemberFailure(error) {
+  if (error.code === status.UNAVAILABLE || error.code === status.DEADLINE_EXCEEDED) return true;
+  // A broken connection can have these codes too, but never has a reason.
+  return [status.CANCELLED, status.INTERNAL, status.UNKNOWN].includes(error.code) && !detailOf(error, 'ErrorInfo');
+}
+
+/** Returns the minimum delay before a retry, or undefined if the error must not be retried. */
+function retryDelayMsOf(error) {
+  const delay = detailOf(error, 'RetryInfo')?.retryDelay;
+  if (delay) return Number(delay.seconds) * 1_000 + delay.nanos / 1e6;
+  return isMemberFailure(error) || detailOf(error, 'ErrorInfo')?.reason === 'OVERLOADED' ? 0 : undefined;
+}
 
 export class Cluster {
   /** Sent with every request. */
@@ -49,15 +63,17 @@ export class Cluster {
       try {
         return await attempt(member);
       } catch (error) {
-        if (!retryable.has(error.code)) throw error;
+        const delayMs = retryDelayMsOf(error);
+        if (delayMs === undefined) throw error;
+        if (!isMemberFailure(error)) console.error(`${error.details}; retrying`);
         // A crash fails several streams at once. Only the first of them switches members.
-        if (member === this.#members[0]) {
+        else if (member === this.#members[0]) {
           this.#members.push(this.#members.shift());
           console.error(`${member.address} failed (${status[error.code]}); trying ${this.#members[0].address}`);
         }
+        if (performance.now() - startedAt > maxBackoffMs) backoffMs = firstBackoffMs;
+        await sleep(delayMs + Math.random() * backoffMs);
       }
-      if (performance.now() - startedAt > maxBackoffMs) backoffMs = firstBackoffMs;
-      await sleep(Math.random() * backoffMs);
     }
   }
 

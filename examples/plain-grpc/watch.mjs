@@ -4,6 +4,7 @@ import { messagesOf, unavailable } from './cluster.mjs';
 
 const progressMs = 2_000;
 const maxSilenceMs = 3 * progressMs;
+const maxContactAgeMs = 5_000;
 
 /** Calls `onChange` with the service's usable instances, at the start and after each change. */
 export function watchService(cluster, { namespace, service }, onChange) {
@@ -25,12 +26,20 @@ export function watchService(cluster, { namespace, service }, onChange) {
 
 /** Calls `onChange` with the document, or with undefined if it does not exist, at the start and after each change. */
 export function watchDocument(cluster, name, onChange) {
+  function accept(document) {
+    // The empty value of a withheld or redacted version is not the document's value.
+    if (document?.withheld) {
+      const { namespace, key, version } = document;
+      console.error(`version ${version} of ${namespace}/${key} is withheld; keeping the old value`);
+    } else if (!document?.forgotten) onChange(document?.deleted ? undefined : document);
+  }
+
   return watch(cluster, 'config', name, {
     onSnapshot(chunks) {
-      onChange(chunks.flatMap((chunk) => chunk.documents)[0]);
+      accept(chunks.flatMap((chunk) => chunk.documents)[0]);
     },
     onChanges({ documents }) {
-      for (const document of documents) onChange(document.deleted ? undefined : document);
+      for (const document of documents) accept(document);
     },
   });
 }
@@ -45,8 +54,11 @@ async function watch(cluster, service, request, { onSnapshot, onChanges }) {
     let chunks = [];
     let chunkRevision;
     for await (const { header, snapshot, changes, progress } of messagesOf(stream, maxSilenceMs)) {
-      if (applied && header.timelineId !== applied.timelineId) return;
-      if (progress && Number(progress.leaderContactAgeMs) > maxSilenceMs) throw unavailable('the member is cut off');
+      if (applied && (header.clusterId !== applied.clusterId || header.timelineId !== applied.timelineId)) {
+        if (Number(header.staleMs) > 0) throw unavailable('the member may be left over from an old cluster');
+        return;
+      }
+      if (progress && Number(progress.leaderContactAgeMs) > maxContactAgeMs) throw unavailable('the member is cut off');
       // A resumed watch gets a snapshot too, if the changes that it missed have been compacted.
       if (snapshot) {
         // A chunk with another revision starts the snapshot over.
@@ -57,7 +69,7 @@ async function watch(cluster, service, request, { onSnapshot, onChanges }) {
         onSnapshot(chunks.splice(0));
       }
       if (changes) onChanges(changes);
-      applied = header;
+      if (snapshot || changes || progress) applied = header;
     }
   }
 

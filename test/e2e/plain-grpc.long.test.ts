@@ -1,29 +1,17 @@
 /** Runs examples/plain-grpc against members that fail. */
-import { spawn } from 'node:child_process';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
-import { it, type TestContext } from 'vitest';
+import { it } from 'vitest';
 import { present } from '../../src/base/assert.js';
 import { connect } from '../../src/client/index.js';
 import { TestCluster } from '../support/cluster.js';
-import { RunningCommand } from '../support/command.js';
+import { quorate } from '../support/command.js';
+import { startExample } from '../support/plain-grpc.js';
 import { parseSource } from '../support/source-files.js';
 import { until } from '../support/until.js';
 
 const directory = path.resolve(import.meta.dirname, '../../examples/plain-grpc');
 const greeter = { namespace: 'demo', service: 'greeter', address: '127.0.0.1' };
-
-function startExample({ onTestFinished }: TestContext, env: NodeJS.ProcessEnv, words: readonly string[] = []) {
-  const program = new RunningCommand(spawn(process.execPath, [path.join(directory, 'main.mjs'), ...words], { env }));
-  onTestFinished(() => program.signal('SIGKILL'));
-  const printed = (label: string) =>
-    program.output.split('\n').flatMap((line) => (line.startsWith(label) ? line.slice(label.length + 1) : []));
-  const shows = (label: string, text: string) =>
-    until(`it prints "${label} ${text}"`, () => printed(label).at(-1) === text).catch((cause: unknown) => {
-      throw new Error(program.output + program.errors, { cause });
-    });
-  return { program, printed, shows };
-}
 
 it('imports only the two gRPC packages', ({ expect }) => {
   const imported = readdirSync(directory)
@@ -144,4 +132,52 @@ it.concurrent('starts over on a re-created cluster, and stops when its instance 
     code: 1,
     errors: expect.stringContaining('another process has registered g1'),
   });
+});
+
+it.concurrent('keeps the old value of a secret whose next version is withheld, and reports it', async (context) => {
+  const { expect, onTestFinished } = context;
+  const cluster = await TestCluster.start({ members: 1 });
+  onTestFinished(() => cluster.stop());
+  const { auth, config, secrets } = cluster.client();
+  await quorate(cluster, 'secrets', 'keygen', 'k1', '--file', 'secrets.keys');
+  await secrets.use('k1');
+  await config.put('demo/greeting', 'plain');
+  await auth.addRole('greeter', ['service register demo/greeter', 'config read demo/greeting']);
+  await auth.addUser('greeter', { roles: ['greeter'] });
+  await auth.enable('root', 'a password');
+  const root = connect({ endpoints: cluster.endpoints, user: 'root', password: 'a password', timeoutMs: 60_000 });
+  onTestFinished(() => root.close());
+  const { secret } = await root.auth.createToken('example', { user: 'greeter', ttlMs: 3_600_000 });
+  const env = { QUORATE_ENDPOINTS: cluster.endpoints.join(), QUORATE_TOKEN: secret };
+  const { program, printed, shows } = startExample(context, env);
+  await shows('greeting:', 'plain');
+
+  await root.config.put('demo/greeting', 'hidden', { secret: true });
+  await until('it reacts', () => program.errors !== '' || printed('greeting:').length > 1);
+  expect(printed('greeting:')).toEqual(['plain']);
+  expect(program.errors).toContain('version 2 of demo/greeting is withheld');
+
+  const late = startExample(context, env, ['g2']);
+  await until('a snapshot reports it too', () => late.program.errors.includes('is withheld'));
+  expect(late.printed('greeting:')).toEqual([]);
+});
+
+it.concurrent("prints a quota's rejection instead of retrying it, but waits out a rate limit", async (context) => {
+  const { expect, onTestFinished } = context;
+  const cluster = await TestCluster.start({ members: 1 });
+  onTestFinished(() => cluster.stop());
+  const { quotas, registry } = cluster.client();
+  const env = { QUORATE_ENDPOINTS: cluster.endpoints.join() };
+  const demo = { scope: 'namespace', name: 'demo' } as const;
+  await registry.grant({ ...greeter, id: 'first', port: 1 }, { ttlMs: 600_000 });
+  await quotas.set(demo, { instances: 1 });
+  const { program } = startExample(context, env);
+  await until('it reacts', () => program.errors !== '');
+  expect(program.errors).toMatch(/^error: .*quota/);
+  expect(await program.ended()).toMatchObject({ code: 1 });
+
+  await quotas.set(demo, { instances: 10 });
+  await quotas.set({ scope: 'anonymous' }, { writesPerSecond: 1 });
+  const limited = ['g1', 'g2', 'g3', 'g4'].map((id) => ({ id, ...startExample(context, env, [id]) }));
+  for (const { id, shows } of limited) await shows('registered', `demo/greeter/${id}`);
 });
