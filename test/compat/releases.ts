@@ -18,6 +18,7 @@ export const releases: readonly Release[] = [
   { version: '0.6.0', commit: 'a85e0db03c63b689a7fa7899360cca5dde7957a9', level: 20 },
   { version: '0.7.0', commit: '16559780489379d0ae78bc9ae82a443b1f310b88', level: 21 },
   { version: '0.8.0', commit: '7ada26249436918655b8e1c7440e2278a4b4497b', level: 22 },
+  { version: '0.9.0', commit: 'd7f7e10b63f7d46fad09232dfd3c01f392f844a3', level: 23 },
 ];
 
 /** Whether `release` is `version` or a later one. */

@@ -100,5 +100,6 @@ test('no feature is added to a released level, or moved from one', () => {
     '20: requestOutcomes separateQuotes outcomeHistory fullTimeline resumption heldRecovery heldCopies partialFailover evacuations',
     '21: namespaceRemoval expiredCredentials frozenRetries statedCommits conditions evacuationFallback stormRecovery',
     '22: replacedChecks sweptRecovery sessionKeyRotation unrenewedHosts backlogWaits revokedTokens redactedQuotes authorship heldProposals lapsedApprovals namespaceHandover',
+    '23: oneHistory derivedFromStored bracketedAddresses',
   ]);
 });

@@ -15,6 +15,7 @@ import { agentKey, nodeKey } from '../../../src/core/model/agent-record.js';
 import { checkedTargetOf } from '../../../src/core/model/checked-target.js';
 import { message, quoting } from '../../../src/core/model/messages/message.js';
 import { instanceKey } from '../../../src/core/model/registry-keys.js';
+import { isSuspended } from '../../../src/core/model/releases/release.js';
 import type { Entry } from '../../../src/core/raft/types.js';
 import { decodeBatch, encodeBatch } from '../../../src/replica/codec/batch-codec.js';
 import { encodeCommand } from '../../../src/replica/codec/command-codec.js';
@@ -34,7 +35,7 @@ import {
   txn,
 } from '../../core/machine/builders.js';
 import { WALL } from '../../core/machine/driver.js';
-import { changes, evidence, move, ReleaseDriver } from '../../core/machine/release-builders.js';
+import { begin, changes, decision, evidence, move, ReleaseDriver } from '../../core/machine/release-builders.js';
 import { basePath, curatorNode, setBasePaths } from '../../protocols/zookeeper/curator-nodes.js';
 import { hashEvery } from './replay.js';
 
@@ -314,6 +315,41 @@ function lapsedApprovals(driver: Recorder): void {
   change({ action: 'disable' });
 }
 
+function enableAuthAndDiscovery(driver: Recorder): void {
+  driver.ok(setBasePaths(basePath()), 'txn');
+  const admin = { user: 'root', passwordHash: 'hash' };
+  driver.runAs(undefined, { kind: 'changeAuth', change: { action: 'enable', signingKey: 'key', admin } });
+}
+
+/**
+ * Canary analysis suspends two releases, which a user then replaces and undoes. The order of the fields in their records
+ * depends on the level.
+ * @param meanwhile runs while the releases are suspended
+ */
+function suspendedReleases(driver: Recorder, meanwhile?: () => void): void {
+  const root = driver.machine.auth.users.get('root')?.id;
+  const suspend = (key: string) => {
+    driver.runAs(root, begin({ [key]: 'bad' }));
+    const id = driver.machine.revision;
+    driver.analyze(id, evidence(), { decision: decision({ kind: 'suspend' }) });
+    assert(isSuspended(driver.release(id)), 'the release is suspended');
+    return id;
+  };
+  const [replaced, undone] = [suspend('replaced'), suspend('undone')];
+  meanwhile?.();
+  driver.runAs(root, { ...publish(changes({ replaced: `${replaced}` })), replace: true });
+  driver.runAs(root, { ...publish(changes({ undone: `${undone}` })), aborts: [{ namespace: 'prod', id: undone }] });
+  for (const id of [replaced, undone]) assert(driver.release(id).movedByUser === 'root', 'the user has ended it');
+}
+
+/** From level 23, an IPv6 address in brackets has a znode, also if it was registered earlier. */
+function bracketedAddresses(driver: Recorder): void {
+  const root = driver.machine.auth.users.get('root')?.id;
+  const addresses = { plain: '::1', bracketed: '[::1]', invalid: '[web]' };
+  for (const [id, address] of Object.entries(addresses))
+    driver.runAs(root, register(`${id}-${driver.level}`, { address, port: 1 }, '', dayMs));
+}
+
 /** A number sets the feature level. */
 const scripts: Readonly<Record<number, readonly (number | ((driver: Recorder) => void))[]>> = {
   21: [21, expiredTokens, lateRewrap, frozenRetry, evacuationFallback, stormRecovery],
@@ -322,6 +358,12 @@ const scripts: Readonly<Record<number, readonly (number | ((driver: Recorder) =>
     ...[21, sweptRecovery, stormRecovery, settle, unrenewedHosts, replacedCheck],
     ...[22, sweptRecovery, stormRecovery, settle, unrenewedHosts, replacedCheck, backlogWait],
     ...[revokedTokens, redactedQuotes, heldProposals, namespaceHandover, lapsedApprovals],
+  ],
+  23: [
+    // The rules that level 23 replaced.
+    ...[22, enableAuthAndDiscovery, bracketedAddresses, suspendedReleases],
+    (driver) => suspendedReleases(driver, () => driver.setLevel(23)),
+    ...[bracketedAddresses, suspendedReleases],
   ],
 };
 
