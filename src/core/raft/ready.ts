@@ -43,7 +43,8 @@ export function takeReady(raft: RaftState): Ready {
   const entries = install === undefined ? raft.log.handOut() : noEntries;
   const changed = hardStateChanged(raft);
   const before = raft.handedHardState;
-  if (changed || install !== undefined) raft.handedHardState = hardStateOf(raft);
+  // Entries that arrived after the snapshot are not part of its write, so their commit index must not be either.
+  if (changed || install !== undefined) raft.handedHardState = hardStateOf(raft, install?.index ?? raft.commit);
   // Persisting the hard state is optional if only the commit index has changed, except for the first commit.
   const optional =
     changed &&
@@ -90,7 +91,7 @@ function hardStateChanged(raft: RaftState): boolean {
   );
 }
 
-function hardStateOf({ term, votedFor, commit, recovering }: RaftState): HardState {
+function hardStateOf({ term, votedFor, recovering }: RaftState, commit: Index): HardState {
   return { term, votedFor, commit, recovering };
 }
 

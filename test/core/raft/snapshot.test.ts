@@ -163,6 +163,16 @@ describe('a follower', () => {
     expect(node.status).toMatchObject({ commit: 3, lastIndex: 3, firstIndex: 1 });
   });
 
+  it('stores no commit index beyond the snapshot if an append arrives in the same turn', () => {
+    const node = follower();
+    node.raft.snapshotReceived(id(2), inTerm(1), meta(9, 1));
+    node.raft.step(node.append({ prevIndex: at(9), prevTerm: inTerm(1), commit: at(10), entries: [entry(10, 1)] }));
+    expect(node.take()).toMatchObject([
+      { install: { index: 9 }, hardState: { commit: 9 }, entries: [] },
+      { hardState: { commit: 10 }, entries: [{ index: 10 }], committed: [{ index: 10 }] },
+    ]);
+  });
+
   it('drops pending loads and entries from the old log', () => {
     const log = logOf(1, 1, 1, 1);
     const node = new TestNode({ log, tail: log.slice(3), commit: 3, applied: 0, term: 1 });
