@@ -8,7 +8,7 @@ import { assert } from '../../base/assert.js';
 import { newHistoryId } from '../../base/history-id.js';
 import type { Index, MemberId } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
-import { allMembers, enterJoint, isVoter, leaveJoint, recordRemoved } from './membership.js';
+import { allMembers, enterJoint, isReadReplica, isVoter, leaveJoint, recordRemoved } from './membership.js';
 import { isQuorum, majority } from './quorum.js';
 import { endReadRound } from './read-index.js';
 import { becomeFollower, trackMembers } from './roles.js';
@@ -130,6 +130,12 @@ function changeVoters(raft: RaftState, voters: readonly MemberId[]): ChangeResul
     return rejection('tooMany', `a cluster can have at most ${limits.voters} voters; remove one first`);
   const reason = lossOfQuorum(raft, voters);
   if (reason !== undefined) return rejection('losesQuorum', reason);
+  // A read replica never campaigns, which an interrupted promotion may need it to (see RaftState.blocksCandidate).
+  const marked = voters.find((id) => isReadReplica(membership, id));
+  if (marked !== undefined) {
+    setReadReplica(raft, marked, false);
+    return rejection('inProgress', `${nameOf(raft, marked)} must stop being a read replica first`);
+  }
   const learners = membership.learners.filter((learner) => !voters.includes(learner));
   return append(raft, enterJoint(membership, voters, learners));
 }

@@ -19,6 +19,7 @@ export function onLeaderContact(raft: RaftState, leader: MemberId): void {
   if (raft.role !== 'follower' || raft.leader !== leader) becomeFollower(raft, raft.term, leader);
   raft.leaderHeardAt = raft.now;
   raft.electionElapsed = 0;
+  raft.blocksCandidate = false;
 }
 
 /**

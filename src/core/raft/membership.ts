@@ -9,6 +9,11 @@ export function isVoter(membership: Membership, id: MemberId): boolean {
   return membership.voters.includes(id) || membership.outgoing.includes(id);
 }
 
+/** A voter's record can still have the mark, which then means nothing. */
+export function isReadReplica({ learners, records = [] }: Membership, id: MemberId): boolean {
+  return learners.includes(id) && records.some((record) => record.id === id && record.readReplica === true);
+}
+
 /** Returns the union of the incoming and outgoing voters, in membership order. */
 export function allVoters(membership: Membership): readonly MemberId[] {
   if (membership.outgoing.length === 0) return membership.voters;

@@ -23,7 +23,10 @@ export function becomeFollower(raft: RaftState, term: Term, leader: MemberId | u
     raft.votedFor = undefined;
   }
   // This member was the leader until now, so count that as the last leader contact.
-  if (raft.role === 'leader') raft.leaderHeardAt = raft.now;
+  if (raft.role === 'leader') {
+    raft.leaderHeardAt = raft.now;
+    raft.blocksCandidate = false;
+  }
   raft.role = 'follower';
   raft.leader = leader;
   if (leader !== undefined || raft.supported?.candidate === raft.id) raft.supported = undefined;

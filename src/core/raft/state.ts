@@ -69,6 +69,13 @@ export class RaftState {
   byTransfer = false;
   /** Pre-candidates only: this round began before the election timer expired. See campaignEarly. */
   isEarlyRound = false;
+  /**
+   * Learners only: a candidate with an older log has asked for this member's vote since the last contact with a leader.
+   * That candidate holds an uncommitted promotion of this member, and may be unable to win without it, while its longer
+   * log keeps the other voters from winning. So this member campaigns. Its own vote does not count, and it hands over to
+   * a voter once its first entry is committed.
+   */
+  blocksCandidate = false;
   /** The number of pre-vote rounds started since the last contact with a leader. */
   preVoteRounds = 0;
   /**
@@ -178,7 +185,7 @@ export class RaftState {
 
   /** True if this member is allowed to become leader. */
   get electable(): boolean {
-    return !this.recovering && this.memberships.mayLead(this.id);
+    return !this.recovering && (this.memberships.mayLead(this.id) || this.blocksCandidate);
   }
 
   /**

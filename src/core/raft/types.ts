@@ -28,7 +28,7 @@ export interface HardState {
 }
 
 /**
- * A member's identity and addresses, replicated with the membership. Raft itself acts only on `promote` and `replaces`.
+ * A member's identity and addresses, replicated with the membership. Raft itself ignores the name and addresses.
  */
 export interface MemberRecord {
   /** Member ids are never reused. */

@@ -2,6 +2,7 @@
 import type { MemberId } from '../../base/ids.js';
 import { mustNotBootstrap } from './bootstrap.js';
 import { awaitsDisks, supportCandidate } from './disk-pace.js';
+import { isReadReplica } from './membership.js';
 import { onCampaigner } from './missing-voters.js';
 import type { RaftState } from './state.js';
 import type { PreVoteRequest, VoteRequest } from './types.js';
@@ -10,6 +11,8 @@ import type { PreVoteRequest, VoteRequest } from './types.js';
 export function onPreVoteRequest(raft: RaftState, message: PreVoteRequest): void {
   if (mustNotBootstrap(raft, message.lastIndex)) return;
   onCampaigner(raft, message);
+  if (mayCampaignAsLearner(raft) && !raft.log.isUpToDate(message.lastIndex, message.lastTerm))
+    raft.blocksCandidate = true;
   const open = message.term > raft.term || (message.term === raft.term && canVoteFor(raft, message.from));
   const granted =
     open &&
@@ -21,6 +24,10 @@ export function onPreVoteRequest(raft: RaftState, message: PreVoteRequest): void
   if (granted) supportCandidate(raft, message.from);
   const { id: from, term } = raft;
   raft.send({ kind: 'preVoteReply', from, to: message.from, term, granted, requestTerm: message.term });
+}
+
+function mayCampaignAsLearner({ id, membership }: RaftState): boolean {
+  return membership.learners.includes(id) && !isReadReplica(membership, id);
 }
 
 /**
