@@ -1,5 +1,5 @@
 /**
- * A three-member cluster with real replicas and in-memory stores and transports. The test controls time, the event
+ * A cluster with real replicas and in-memory stores and transports. The test controls time, the event
  * loop, the disks and the network.
  */
 import { assert, present } from '../../src/base/assert.js';
@@ -14,7 +14,7 @@ import type { KeyVersion } from '../../src/core/model/key-version.js';
 import { type ReplicaBounds, replicaBounds } from '../../src/replica/bounds.js';
 import type { DiskSettings } from '../../src/replica/monitor/disk-thresholds.js';
 import { MemberReplica } from '../../src/replica/replica.js';
-import type { Waiting } from '../../src/replica/types.js';
+import type { MemberInfo, Waiting } from '../../src/replica/types.js';
 import { endRecovery } from '../../src/storage/lost-data.js';
 import type { Identity } from '../../src/storage/store.js';
 import { MemoryDisk, MemoryStore } from '../support/memory-store.js';
@@ -25,14 +25,16 @@ export const electionTicks = 10;
 export const electionMs = tickMs * electionTicks;
 const heartbeatTicks = 2;
 const clusterId = 77 as ClusterId;
-const infos = [1, 2, 3].map((id) => ({
-  id: id as MemberId,
-  name: `n${id}`,
-  clientAddress: `127.0.0.1:${7100 + id}`,
-  peerAddress: `127.0.0.1:${7200 + id}`,
-}));
+const describeMember = (n: number) => ({
+  name: `n${n}`,
+  clientAddress: `127.0.0.1:${7100 + n}`,
+  peerAddress: `127.0.0.1:${7200 + n}`,
+});
 
 export interface Options {
+  /** The number of initial voters. Default: 3. */
+  readonly size?: number;
+  readonly electionTicks?: number;
   /** The bytes of log to retain behind the applied index. A small value causes immediate trimming. */
   readonly keepLogBytes?: number;
   readonly retentionMs?: number;
@@ -89,17 +91,30 @@ export class TestMember {
   clockAheadMs = 0;
   /** What the operating system reports, effective from the next start. */
   cpu: Cpu | undefined;
+  /** While true, the process gets no ticks, messages or disk completions. See pause(). */
+  isPaused = false;
   readonly warnings: string[] = [];
+  private queuedInPause: (() => void)[] = [];
   private held: (() => void)[] = [];
   private starts = 0;
 
   constructor(
     private readonly cluster: MemoryCluster,
     readonly id: MemberId,
+    /** The members that it is told of when it starts. */
+    private readonly infos: readonly MemberInfo[],
+    private readonly bootstraps = true,
   ) {
     this.disk = this.emptyDisk();
     this.knownLevel = cluster.options.knownLevel ?? KNOWN_LEVEL;
     this.quotaBytes = cluster.options.quotas?.[id - 1];
+  }
+
+  get name(): string {
+    return present(
+      this.infos.find(({ id }) => id === this.id),
+      'the member is known',
+    ).name;
   }
 
   get running(): MemberReplica {
@@ -108,9 +123,8 @@ export class TestMember {
 
   async start(): Promise<void> {
     assert(!this.replica, 'the member is not already running');
-    const { cluster, id } = this;
-    const info = present(infos[id - 1], 'the member is known');
-    const identity: Identity = { clusterId, memberId: id, memberName: info.name };
+    const { cluster, id, infos, bootstraps } = this;
+    const identity: Identity = { clusterId, memberId: id, memberName: this.name };
     const onFatal = (error: unknown): void => {
       this.fatal ??= error;
     };
@@ -126,13 +140,14 @@ export class TestMember {
       MemberReplica.open({
         identity,
         members: infos,
+        ...(!bootstraps && { bootstraps }),
         incarnation: stored.incarnation,
         store,
         stored,
         transport,
         tickMs,
         heartbeatTicks,
-        electionTicks,
+        electionTicks: cluster.options.electionTicks ?? electionTicks,
         retentionMs: cluster.options.retentionMs,
         quotaBytes: this.quotaBytes,
         disk: cluster.options.disk ?? {},
@@ -143,7 +158,7 @@ export class TestMember {
         scheduler: {
           now: () => cluster.now,
           wall: () => 1_700_000_000_000 + cluster.now + this.clockAheadMs,
-          defer: (callback) => cluster.later(() => alive() && callback()),
+          defer: (callback) => cluster.later(() => this.whenAwake(() => alive() && callback())),
           afterResponses: (callback) => callback(),
         },
         knownLevel,
@@ -182,6 +197,24 @@ export class TestMember {
     await transport.stop();
     await this.cluster.during(store.close());
     await this.cluster.settle();
+  }
+
+  /** Suspends the process for a number of the cluster's ticks. Its timer is the first to run afterward. */
+  async pause(ticks: number, onTick = () => {}): Promise<void> {
+    this.isPaused = true;
+    for (let tick = 0; tick < ticks; tick++) {
+      onTick();
+      await this.cluster.tick();
+    }
+    this.isPaused = false;
+    this.running.tick();
+    for (const callback of this.queuedInPause.splice(0)) this.cluster.later(callback);
+    await this.cluster.settle();
+  }
+
+  whenAwake(callback: () => void): void {
+    if (this.isPaused) this.queuedInPause.push(callback);
+    else callback();
   }
 
   /** Simulates losing the data directory. */
@@ -261,7 +294,7 @@ export class TestMember {
   private emptyDisk(): MemoryDisk {
     const delay = (ends: () => void, synced: boolean): void => {
       if (this.stuckAt(synced)) this.held.push(ends);
-      else this.cluster.later(ends);
+      else this.cluster.later(() => this.whenAwake(ends));
     };
     return new MemoryDisk({ directory: `n${this.id}`, delay, remembers: 100 });
   }
@@ -286,7 +319,7 @@ export const wholeRange: RangeQuery = {
 export class MemoryCluster {
   now = 0;
   readonly network: MemoryNetwork;
-  readonly members: readonly TestMember[];
+  readonly members: TestMember[];
   /**
    * The network filter. Rejected messages are dropped; rejected snapshots, snapshot replies and connections wait for
    * heal().
@@ -298,11 +331,16 @@ export class MemoryCluster {
   constructor(readonly options: Options = {}) {
     this.network = new MemoryNetwork((delivery) => {
       this.later(() => {
-        if (delivery.what === 'disconnected' || this.passes(delivery)) delivery.run();
+        if (delivery.what === 'disconnected' || this.passes(delivery))
+          this.members.find(({ id }) => id === delivery.to)?.whenAwake(() => delivery.run());
         else if (delivery.what !== 'message') this.late.push(delivery);
       });
     });
-    this.members = infos.map(({ id }) => new TestMember(this, id));
+    const infos = Array.from({ length: options.size ?? 3 }, (_, at) => ({
+      id: (at + 1) as MemberId,
+      ...describeMember(at + 1),
+    }));
+    this.members = infos.map(({ id }) => new TestMember(this, id, infos));
   }
 
   /** Starts all members and waits until a leader has applied an entry in its term. */
@@ -314,7 +352,27 @@ export class MemoryCluster {
   }
 
   member(id: MemberId | number): TestMember {
-    return present(this.members[id - 1], 'there are three members');
+    return present(
+      this.members.find((member) => member.id === id),
+      'the member is known',
+    );
+  }
+
+  /** Adds a learner and starts it. */
+  async addLearner(): Promise<TestMember> {
+    const leader = present(this.leader, 'there is a leader').running;
+    const change = {
+      kind: 'add',
+      ...describeMember(this.members.length + 1),
+      promote: false,
+      replaces: undefined,
+    } as const;
+    const id = await this.during(leader.changeMembership(change, this.now + 60_000));
+    const learner = new TestMember(this, id, leader.members, false);
+    this.members.push(learner);
+    await learner.start();
+    await this.converged();
+    return learner;
   }
 
   get running(): readonly TestMember[] {
@@ -336,6 +394,21 @@ export class MemoryCluster {
     const ids = new Set(away.map(({ id }) => id));
     this.passes = ({ from, to }) => ids.has(from) === ids.has(to);
   }
+
+  /**
+   * Drops what the first member of each pair sends on its connections to the second, and its attempts to open new ones.
+   * @returns a function that ends those connections, as their keepalive does some seconds later
+   */
+  cut(directions: readonly (readonly [TestMember, TestMember])[]): () => void {
+    const isCut = (from: MemberId, to: MemberId) => directions.some(([a, b]) => a.id === from && b.id === to);
+    // These two travel back on the connection of the member that receives them.
+    this.passes = ({ from, to, what }) =>
+      !(what === 'connected' || what === 'snapshotAnswer' ? isCut(to, from) : isCut(from, to));
+    return () => {
+      for (const [from, to] of directions) if (from.replica && to.transport) from.transport?.lose(to.transport, false);
+    };
+  }
+
   heal(): void {
     this.passes = () => true;
     for (const delivery of this.late.splice(0)) this.later(() => delivery.run());
@@ -372,7 +445,7 @@ export class MemoryCluster {
   async tick(ticks = 1): Promise<void> {
     for (let i = 0; i < ticks; i++) {
       this.now += tickMs;
-      for (const { replica } of this.running) replica?.tick();
+      for (const { replica, isPaused } of this.running) if (!isPaused) replica?.tick();
       await this.settle();
     }
   }
