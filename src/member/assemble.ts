@@ -66,7 +66,9 @@ const filesCheckMs = 5_000;
 /** The longest interval between two checks of a small member's memory. A burst allocates several MiB in this time. */
 const memoryCheckMs = 50;
 /** Raft ticks per heartbeat interval. One tick is the resolution of all timers. */
-const heartbeatTicks = 4;
+const minHeartbeatTicks = 4;
+/** The leader must look at the cluster clock several times within the shortest TTL, however rare its heartbeats are. */
+const maxTickMs = 100;
 
 const clock = { now: () => performance.now(), wall: Date.now };
 const heapBytes = plannedHeap();
@@ -166,8 +168,12 @@ export async function assemble(context: MemberContext): Promise<ComponentRunner>
   return new ComponentRunner(components, replica);
 }
 
-function tickMsOf({ raft }: Settings): number {
-  return raft.heartbeatMs / heartbeatTicks;
+function heartbeatTicksOf({ raft }: Settings): number {
+  return Math.max(minHeartbeatTicks, Math.ceil(raft.heartbeatMs / maxTickMs));
+}
+
+function tickMsOf(settings: Settings): number {
+  return settings.raft.heartbeatMs / heartbeatTicksOf(settings);
 }
 
 async function openReplica(
@@ -220,7 +226,7 @@ async function openReplica(
     stored,
     transport,
     tickMs,
-    heartbeatTicks,
+    heartbeatTicks: heartbeatTicksOf(settings),
     electionTicks: Math.round(settings.raft.electionMs / tickMs),
     retentionMs: settings.retention.compactionMs,
     keepLogBytes: settings.retention.logBytes,
@@ -296,7 +302,7 @@ function memoryChecks({ settings }: MemberContext, monitor: MemoryMonitor): Comp
 
 function raftTicks({ settings, self, start, fail }: MemberContext, replica: MemberReplica): Component {
   const everyMs = tickMsOf(settings);
-  const ticker = new Ticker(everyMs, heartbeatTicks, performance.now());
+  const ticker = new Ticker(everyMs, heartbeatTicksOf(settings), performance.now());
   const run = (): void => {
     for (let due = ticker.due(performance.now(), replica.status().role === 'leader'); due > 0; due--) replica.tick();
     const latest = replica.machine.originState(start.identity.memberId)?.incarnation ?? 0;

@@ -7,6 +7,7 @@ import { assert, unreachable } from '../../base/assert.js';
 import { isDenial, isProvisional } from '../../base/errors.js';
 import {
   ANONYMOUS,
+  type ClusterTime,
   clusterTime,
   type Index,
   index as indexOf,
@@ -740,10 +741,15 @@ export class StateMachine {
     return this.origins.get(member);
   }
 
+  /** When the next lease or znode expires. */
+  get nextDeadline(): ClusterTime | undefined {
+    const [lease, znode] = [this.parts.leases.next, this.znodes.next];
+    return (znode && !(lease && lease.deadline < znode.deadline) ? znode : lease)?.deadline;
+  }
+
   status(): StateMachineStatus {
     const { leases, services } = this.parts;
-    const [lease, znode] = [leases.next, this.znodes.next];
-    const next = (znode && !(lease && lease.deadline < znode.deadline) ? znode : lease)?.deadline;
+    const next = this.nextDeadline;
     return {
       keys: this.keys.index.live,
       leases: leases.size,

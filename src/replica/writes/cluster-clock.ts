@@ -1,9 +1,21 @@
 /**
- * Generates the leader's cluster clock timestamps. Cluster time advances only while there is a leader, and at most
- * `maxStepMs` past the last applied timestamp. So a leader that was paused or stalled on disk cannot expire leases
- * whose keep-alives are still queued.
+ * Generates the leader's cluster clock timestamps. Cluster time advances only while there is a leader, and at most one
+ * step past the last applied timestamp. A step is a small part of the time until the next lease expires. So a leader
+ * that was paused or stalled on disk cannot expire leases whose keep-alives are still queued.
  */
 import { type ClusterTime, clusterTime } from '../../base/ids.js';
+import { limits } from '../../base/limits.js';
+
+/** A lease that is renewed on time then survives several steps, which its next keep-alive can take with slow disks. */
+const stepsToDeadline = 3;
+/** Ensures that a deadline is reached, even by a leader that is always late. */
+const minStepMs = limits.minTtlMs / 4;
+
+interface AppliedState {
+  readonly clock: ClusterTime;
+  /** When the next lease expires. */
+  readonly nextDeadline: ClusterTime | undefined;
+}
 
 export class ClusterClock {
   /** The speed relative to real time, at most 1. */
@@ -19,14 +31,20 @@ export class ClusterClock {
     this.lastAt = now;
   }
 
-  /** Returns the next timestamp without advancing the clock. */
-  peek(now: number, applied: ClusterTime): ClusterTime {
-    const elapsed = Math.max(0, this.elapsed(now));
-    return clusterTime(Math.max(this.last, Math.min(this.last + elapsed, applied + this.maxStepMs)));
+  /** Returns how far the clock may advance before the next commit. */
+  stepMs({ clock, nextDeadline }: AppliedState): number {
+    const remainingMs = (nextDeadline ?? Number.POSITIVE_INFINITY) - clock;
+    return Math.min(this.maxStepMs, Math.max(minStepMs, Math.floor(remainingMs / stepsToDeadline)));
   }
 
-  /** Returns the timestamp for a new batch. Elapsed time beyond `maxStepMs` is deliberately dropped. */
-  stamp(now: number, applied: ClusterTime): ClusterTime {
+  /** Returns the next timestamp without advancing the clock. */
+  peek(now: number, applied: AppliedState): ClusterTime {
+    const elapsed = Math.max(0, this.elapsed(now));
+    return clusterTime(Math.max(this.last, Math.min(this.last + elapsed, applied.clock + this.stepMs(applied))));
+  }
+
+  /** Returns the timestamp for a new batch. Elapsed time beyond one step is deliberately dropped. */
+  stamp(now: number, applied: AppliedState): ClusterTime {
     const stamp = this.peek(now, applied);
     const elapsed = this.elapsed(now);
     // Carry over the elapsed fraction of a millisecond, or the cluster clock would run slow on a busy leader.

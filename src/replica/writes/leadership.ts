@@ -43,7 +43,7 @@ export class Leadership {
    * @param wall the wall clock
    */
   constructor(
-    private readonly electionMs: number,
+    electionMs: number,
     private readonly maxUnappliedBytes: number,
     private readonly wall: () => number,
     private readonly overload: Pick<Overload, 'calmMs'>,
@@ -87,7 +87,7 @@ export class Leadership {
     // At older feature levels, slowing the clock for all leases is the only way to extend any.
     const isSlowed = machine.level < since.leaseExtension && this.overload.calmMs(now) === 0;
     this.clock.speed = isSlowed ? slowClockSpeed : 1;
-    this.steady.update(serving, this.clock.peek(now, machine.clock));
+    this.steady.update(serving, this.clock.peek(now, machine));
   }
 
   /**
@@ -116,9 +116,10 @@ export class Leadership {
   proposeUpkeep(raft: Raft, machine: StateMachine, now: number): void {
     if (!this.intake.isEmpty || this.unproposed.length > 0 || !this.hasRoom(machine.appliedIndex)) return;
     const { nextDeadline, backlog } = machine.status();
-    const due = nextDeadline !== undefined && nextDeadline <= this.clock.peek(now, machine.clock);
+    const due = nextDeadline !== undefined && nextDeadline <= this.clock.peek(now, machine);
     const behind =
-      (nextDeadline !== undefined || machine.releases.hasTimed) && now - this.lastProposalAt >= this.electionMs / 2;
+      (nextDeadline !== undefined || machine.releases.hasTimed) &&
+      now - this.lastProposalAt >= this.clock.stepMs(machine) / 2;
     if (!due && !behind && !backlog) return;
     this.unproposed.push(this.encode([], machine, now));
     this.append(raft, now);
@@ -154,7 +155,7 @@ export class Leadership {
   }
 
   private encode(runs: readonly EncodedRun[], machine: StateMachine, now: number): Uint8Array {
-    const stamp = this.clock.stamp(now, machine.clock);
+    const stamp = this.clock.stamp(now, machine);
     const isPartitioned = machine.level >= since.partitionHolds && this.partition.isPartitioned(now);
     return encodeBatch(stamp, Math.floor(this.wall()), runs, this.overloadNotice(machine, stamp, now), isPartitioned);
   }

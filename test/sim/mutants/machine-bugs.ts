@@ -249,7 +249,7 @@ export const machineBugs: readonly Mutant[] = [
     edits: [
       {
         file: 'src/replica/writes/cluster-clock.ts',
-        find: 'Math.min(this.last + elapsed, applied + this.maxStepMs)',
+        find: 'Math.min(this.last + elapsed, applied.clock + this.stepMs(applied))',
         replace: 'this.last + elapsed',
       },
     ],
