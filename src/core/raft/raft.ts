@@ -310,6 +310,11 @@ export class Raft {
     return this.state.role === 'leader' ? activeFollowers(this.state) : [];
   }
 
+  /** Returns the last index that a follower is known to have persisted. Undefined unless this member leads it. */
+  matchOf(id: MemberId): Index | undefined {
+    return this.state.progress.get(id)?.match;
+  }
+
   status(): RaftStatus {
     const raft = this.state;
     return {

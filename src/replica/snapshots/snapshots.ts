@@ -7,6 +7,7 @@ import type { Log } from '../../base/log.js';
 import type { RaftStatus, SnapshotMeta } from '../../core/raft/types.js';
 import type { Snapshot, StagedSnapshot, Store } from '../../storage/store.js';
 import type { IncomingSnapshot, Transport } from '../transport/transport.js';
+import { CatchingUp, type PinnedLog } from './catching-up.js';
 import { TransferProgress } from './progress.js';
 
 /** A completely received snapshot that is waiting for Raft to accept it. */
@@ -38,6 +39,7 @@ export class SnapshotSender {
   private readonly troubled = new Set<MemberId>();
   /** Failures that are reported late, because Raft retries on the next heartbeat. */
   private readonly delayed = new Set<{ readonly at: number; readonly report: () => void }>();
+  private readonly catchingUp: CatchingUp;
   private now = 0;
 
   constructor(
@@ -45,13 +47,14 @@ export class SnapshotSender {
     private readonly transport: Transport,
     private readonly log: Log,
     private readonly stallMs: number,
-  ) {}
+  ) {
+    this.catchingUp = new CatchingUp(stallMs);
+  }
 
-  /** The lowest index of any snapshot being sent. The log must be retained from there on. */
+  /** The log must be retained after this index, for the followers that are getting a snapshot or have just got one. */
   get oldestIndex(): Index | undefined {
-    let oldest: Index | undefined;
-    for (const { index } of this.transfers) if (oldest === undefined || index < oldest) oldest = index;
-    return oldest;
+    const indexes = [...[...this.transfers].map(({ index }) => index), ...this.catchingUp.indexes];
+    return indexes.length > 0 ? (Math.min(...indexes) as Index) : undefined;
   }
 
   /** Streams one snapshot and reports the result to `done`. Never rejects. */
@@ -87,15 +90,12 @@ export class SnapshotSender {
     for (const failure of this.delayed) if (failure.at <= now && this.delayed.delete(failure)) failure.report();
   }
 
-  /**
-   * Cancels the transfers that pin too much log.
-   * @param bytesAfter returns the size of the log after an index
-   * @param maxBytes returns how much log a transfer may pin, given the bytes that it has sent
-   */
-  limitLog(bytesAfter: (index: Index) => number, maxBytes: (sentBytes: number) => number): void {
+  /** Cancels the transfers that pin too much log, and releases the log that no follower needs to catch up. */
+  limitLog(log: PinnedLog): void {
+    this.catchingUp.update(log, this.now);
     for (const transfer of this.transfers) {
-      const bytes = bytesAfter(transfer.index);
-      if (bytes > maxBytes(transfer.progress.bytes))
+      const bytes = log.bytesAfter(transfer.index);
+      if (bytes > log.maxBytes(transfer.progress.bytes))
         this.cancel(transfer, `the Raft log grew by ${mebibytes(bytes)} during the transfer`);
     }
   }
@@ -116,7 +116,10 @@ export class SnapshotSender {
     };
     this.transfers.add(transfer);
     try {
-      return await this.transport.sendSnapshot(to, term, snapshot.start, chunks(), sha256, transfer.canceled.signal);
+      const { signal } = transfer.canceled;
+      const isInstalled = await this.transport.sendSnapshot(to, term, snapshot.start, chunks(), sha256, signal);
+      if (isInstalled) this.catchingUp.add(to, transfer.index, transfer.progress.bytes, this.now);
+      return isInstalled;
     } finally {
       await snapshot.close().finally(() => this.transfers.delete(transfer));
     }

@@ -1,6 +1,6 @@
 /**
- * Trims the Raft log. It keeps the entries that the state machine has not synced, those after a snapshot being sent,
- * and enough for members that are briefly offline. The log must start at a known (index, term), so trim points are
+ * Trims the Raft log. It keeps the entries that the state machine has not synced, those that the receiver of a
+ * snapshot needs, and enough for members that are briefly offline. The log must start at a known (index, term), so trim points are
  * recorded along the way.
  *
  * Entries that all members have are trimmed early, so LevelDB drops them in its first compaction instead of copying
@@ -58,10 +58,12 @@ export class Trimmer {
 
   /** Trims the log if enough can be removed and no trim is in progress. */
   run(raft: Raft, applied: Index, disk: DiskState): Promise<void> | undefined {
-    this.sender.limitLog(
-      (index) => this.bytesAfter(index),
-      (sentBytes) => this.maxPinnedBytes(disk, sentBytes),
-    );
+    this.sender.limitLog({
+      bytesAfter: (index) => this.bytesAfter(index),
+      maxBytes: (sentBytes) => this.maxPinnedBytes(disk, sentBytes),
+      matchOf: (member) => raft.matchOf(member),
+      applied,
+    });
     if (this.trimming) return undefined;
     const { syncedApplied } = this.store;
     const sending = this.sender.oldestIndex ?? syncedApplied;

@@ -1,5 +1,5 @@
 /** A Raft snapshot transfer that stalls or falls behind must not hold the sender's or the receiver's disk. */
-import { afterEach, expect, it, vi } from 'vitest';
+import { afterEach, describe, expect, it, vi } from 'vitest';
 import { present } from '../../../src/base/assert.js';
 import { limits } from '../../../src/base/limits.js';
 import { MemoryCluster, type TestMember, tickMs } from '../harness.js';
@@ -51,8 +51,11 @@ class Gate {
 }
 
 /** Starts a transfer of about eight chunks, which one of its ends reads or stages only as the gate allows. */
-async function heldTransfer(held: 'sender' | 'receiver', snapshotLogBytes = bounds.snapshotLogBytes) {
-  cluster = await MemoryCluster.start({ keepLogBytes: 2 * value.length, bounds: { ...bounds, snapshotLogBytes } });
+async function heldTransfer(held: 'sender' | 'receiver', snapshotLogBytes = bounds.snapshotLogBytes, others = {}) {
+  cluster = await MemoryCluster.start({
+    keepLogBytes: 2 * value.length,
+    bounds: { ...bounds, snapshotLogBytes, ...others },
+  });
   const leader = present(cluster.leader, 'there is a leader');
   const follower = present(cluster.followers[0], 'there is a follower');
   cluster.isolate(follower);
@@ -175,4 +178,50 @@ it('discards the staged data when the sender stalls, and accepts its next attemp
   vi.mocked(leader.running.tick).mockRestore();
   cluster.heal();
   await recovers();
+});
+
+describe('a follower that has installed a slow snapshot', () => {
+  /** It is 15 entries behind, and gets one more for each disk write that the test completes. */
+  async function installed() {
+    const transfer = await heldTransfer('receiver', bounds.snapshotLogBytes, { appendBytes: 1, inflightAppends: 1 });
+    const { leader, follower, gate } = transfer;
+    await write(leader, 15);
+    follower.stuckAt = (synced) => synced && follower.versionOf('key') > 0;
+    gate.open();
+    await cluster.until('the snapshot is installed', () => follower.versionOf('key') > 0);
+    return transfer;
+  }
+
+  it('catches up from the log, although the writes go on', async () => {
+    const { leader, follower, seen, logLength } = await installed();
+    for (let round = 0; round < 30; round++) {
+      await write(leader, 1);
+      for (let n = 0; n < 3; n++) await follower.finishWrite();
+    }
+    expect([follower.versionOf('key'), seen.opened]).toEqual([leader.versionOf('key'), 1]);
+    await follower.crash();
+    await write(leader, 20);
+    expect(logLength()).toBeLessThan(10);
+  });
+
+  it.each(['dies', 'stalls'])('pins no more log than its transfer could if it %s', async (fault) => {
+    const { leader, follower, logLength } = await installed();
+    if (fault === 'dies') await follower.crash();
+    await cluster.tick(5);
+    expect(logLength()).toBeGreaterThan(10);
+    // Without ticks, only the limit on bytes applies.
+    for (let n = 0; n < 10 * chunkEntries; n++) {
+      leader.put('key', value);
+      await cluster.settle();
+    }
+    await cluster.tick(2);
+    expect(logLength()).toBeLessThan(10);
+  });
+
+  it('releases the log of an idle leader once it has stalled', async () => {
+    const { logLength } = await installed();
+    await cluster.tick(stallTicks - 10);
+    expect(logLength()).toBeGreaterThan(10);
+    await cluster.until('the log is trimmed', () => logLength() < 10, 20);
+  });
 });
