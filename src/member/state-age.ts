@@ -24,8 +24,8 @@ export function stateAge(directory: string, downMs: number, log: Log): Omit<Fres
     }
   };
   const onChange = (staleMs: number): void => {
-    if (staleMs > 0) log.warn({ staleMs }, 'no quorum is reachable; serving service discovery from local state');
-    else if (staleSince !== undefined) log.info({}, 'a quorum is reachable again, and this member has caught up');
+    if (staleMs > 0) log.warn({ staleMs }, 'this member is cut off; serving service discovery from local state');
+    else if (staleSince !== undefined) log.info({}, 'this member is in contact with a quorum again, and has caught up');
     staleSince = staleMs > 0 ? Date.now() - staleMs : undefined;
     void writes.runShared(record);
   };

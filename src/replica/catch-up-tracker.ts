@@ -14,13 +14,11 @@ import type { ReadPath } from './read-path.js';
 
 /** How old a current state may be. It outlasts an election, which would otherwise interrupt every health check. */
 const maxAge = { elections: 3, minMs: 3_000 };
-/** A learner never campaigns, so it names its last leader forever. A voter gives up on it by this time. */
-const silentElections = 2;
 
 interface Dependencies {
   readonly consensus: Pick<Consensus, 'raft'>;
   readonly applier: Pick<Applier, 'machine' | 'installing'>;
-  readonly monitors: Pick<Monitors, 'newestAppliedIndex'>;
+  readonly monitors: Pick<Monitors, 'newestAppliedIndex' | 'leaderLag'>;
   readonly reads: Pick<ReadPath, 'barrier'>;
 }
 
@@ -47,15 +45,15 @@ export class CatchUpTracker {
   }
 
   tick(now: number): void {
-    const { consensus, applier } = this.deps;
-    const { leader, leaderSilenceTicks, commit } = consensus.raft.status();
-    const hasLeader = leader !== undefined && leaderSilenceTicks < silentElections * this.options.electionTicks;
+    const { consensus, applier, monitors } = this.deps;
+    const status = consensus.raft.status();
+    const hasLeader = monitors.leaderLag.usableLeader(status) !== undefined;
     if (applier.installing) this.currentAt = Number.NEGATIVE_INFINITY;
     if (!hasLeader || !this.isCurrent) {
       this.needsBarrier = true;
       this.unapplied = [];
     }
-    if (!this.needsBarrier) this.follow(commit, now);
+    if (!this.needsBarrier) this.follow(status.commit, now);
     if (hasLeader && !applier.installing && (this.needsBarrier || now - this.currentAt >= this.maxAgeMs / 2))
       this.confirm(now);
   }

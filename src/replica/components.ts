@@ -131,7 +131,8 @@ export function createComponents(options: ReplicaOptions, loaded: StateMachine) 
   const subscribers = new Subscribers(now);
   const drains = createDrains(options, subscribers, peers, consensus);
   const level = (): number => machine().level;
-  const peerQueries = new PeerQueries({ memberId, incarnation, transport, level, clock: scheduler });
+  const isHeard = (peer: MemberId): boolean => monitors.getsReportsFrom(peer);
+  const peerQueries = new PeerQueries({ memberId, incarnation, transport, level, isHeard, clock: scheduler });
 
   // Background work.
   const leaderDuties = new LeaderDuties(options, {

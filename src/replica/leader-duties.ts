@@ -6,6 +6,7 @@ import type { ConsistencyCheck } from './integrity/consistency-check.js';
 import type { Peers } from './membership/peers.js';
 import type { AlarmKind, Alarms } from './monitor/alarms.js';
 import type { Backlogs } from './monitor/backlogs.js';
+import { stallSpreadMs } from './monitor/disk-stall.js';
 import type { Monitors } from './monitor/monitors.js';
 import type { ReplicaOptions } from './options.js';
 import type { PeerQueries } from './peer-queries.js';
@@ -19,7 +20,7 @@ interface Dependencies {
   readonly consensus: Pick<Consensus, 'raft'>;
   readonly leadership: Pick<Leadership, 'begin' | 'end' | 'tick' | 'proposeUpkeep' | 'partition' | 'steady'>;
   readonly peers: Pick<Peers, 'list' | 'complete' | 'upgrade'>;
-  readonly monitors: Pick<Monitors, 'wallMs' | 'hasSteppedAside' | 'isFitToLead'>;
+  readonly monitors: Pick<Monitors, 'wallMs' | 'hasSteppedAside' | 'isFitToLead' | 'couldCommit'>;
   readonly alarms: Pick<Alarms, 'list'>;
   readonly backlogs: Pick<Backlogs, 'has'>;
   readonly consistencyCheck: Pick<ConsistencyCheck, 'differsFromMajority'>;
@@ -30,6 +31,8 @@ interface Dependencies {
 
 export class LeaderDuties {
   private electedAtMs: number | undefined;
+  /** Since when a follower could commit as the leader, and this member cannot. */
+  private inTheWaySince: number | undefined;
 
   constructor(
     private readonly options: Pick<ReplicaOptions, 'identity' | 'transport' | 'scheduler'>,
@@ -58,6 +61,7 @@ export class LeaderDuties {
   end(): void {
     const { leadership, peers, machine } = this.deps;
     this.electedAtMs = undefined;
+    this.inTheWaySince = undefined;
     leadership.end();
     peers.upgrade.end(machine());
   }
@@ -68,7 +72,7 @@ export class LeaderDuties {
 
   tick(now: number): void {
     const { consensus, leadership, peers, monitors, consistencyCheck, persister, machine } = this.deps;
-    if (monitors.hasSteppedAside()) this.handOver();
+    if (monitors.hasSteppedAside() || this.isInTheWay(now)) this.handOver();
     if (consistencyCheck.differsFromMajority) consensus.raft.transferLeadership(undefined);
     peers.complete(consensus.raft);
     leadership.partition.update(this.silentMembers(), now);
@@ -76,14 +80,33 @@ export class LeaderDuties {
     if (!persister.busy) leadership.proposeUpkeep(consensus.raft, machine(), now);
   }
 
-  /** Transfers leadership to a voter that is not about to step aside too. */
+  /**
+   * Returns true if this leader keeps a healthy majority from electing one of its own. Followers that cannot write still
+   * answer heartbeats, so Raft does not notice that too few of those that it reaches can commit.
+   */
+  private isInTheWay(now: number): boolean {
+    const { monitors } = this.deps;
+    const isBlocked = !monitors.couldCommit(this.options.identity.memberId);
+    const hasBetter = isBlocked && this.successors().some((id) => monitors.couldCommit(id));
+    this.inTheWaySince = hasBetter ? (this.inTheWaySince ?? now) : undefined;
+    return now - (this.inTheWaySince ?? now) >= stallSpreadMs;
+  }
+
+  /** Transfers leadership, if possible to a voter that reaches a quorum. */
   private handOver(): void {
-    const { raft } = this.deps.consensus;
-    const { membership, transferTarget } = raft.status();
-    const successor = raft
+    const { consensus, monitors } = this.deps;
+    if (consensus.raft.status().transferTarget !== undefined) return;
+    const successors = this.successors();
+    consensus.raft.transferLeadership(successors.find((id) => monitors.couldCommit(id)) ?? successors[0]);
+  }
+
+  /** Returns the voters that follow this leader and are not about to step aside. */
+  private successors(): MemberId[] {
+    const { consensus, monitors } = this.deps;
+    const { voters } = consensus.raft.status().membership;
+    return consensus.raft
       .followers()
-      .find(({ id, isSynced }) => isSynced && membership.voters.includes(id) && this.deps.monitors.isFitToLead(id));
-    if (transferTarget === undefined) raft.transferLeadership(successor?.id);
+      .flatMap(({ id, isSynced }) => (isSynced && voters.includes(id) && monitors.isFitToLead(id) ? id : []));
   }
 
   /** Returns the members that do not respond to this leader, but are not known to be down. */

@@ -11,6 +11,8 @@ export interface PeerQueriesOptions {
   readonly incarnation: number;
   readonly transport: Pick<Transport, 'isConnected' | 'send'>;
   readonly level: () => number;
+  /** Returns true if a peer's messages arrive. It is running then, even if a firewall refuses connections to it. */
+  readonly isHeard?: (peer: MemberId) => boolean;
   readonly clock: { now(): number; wall(): number };
 }
 
@@ -48,7 +50,8 @@ export class PeerQueries {
   linkTo(member: MemberId): Link {
     const { memberId, transport } = this.options;
     if (member === memberId || transport.isConnected(member)) return { connection: 'open' };
-    return this.lost.get(member) ?? { connection: 'none' };
+    const link = this.lost.get(member) ?? { connection: 'none' };
+    return this.options.isHeard?.(member) ? { ...link, connection: 'none' } : link;
   }
 
   /**

@@ -270,7 +270,8 @@ export class MemberReplica implements Replica {
   // ---- Raft and the membership ----
 
   status(): ReplicaStatus {
-    return statusOf(this.components.consensus.raft.status(), this.machine, this.options.tickMs);
+    const { consensus, monitors } = this.components;
+    return statusOf(consensus.raft.status(), this.machine, monitors.leaderLag, this.options.tickMs);
   }
 
   followers(): readonly FollowerStatus[] {

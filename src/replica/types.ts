@@ -66,15 +66,28 @@ type MemberAction =
       readonly peerAddress?: string;
     };
 
+/** The state of a member that hears from the leader, but does not keep up with it (monitor/leader-lag.ts). */
+export interface Lag {
+  /** The time since the member was last known to be up to date. Undefined if it has not been since it started. */
+  readonly ageMs: number | undefined;
+  /** True if it cannot send to the leader. */
+  readonly isDisconnected: boolean;
+  /** True if the leader has applied entries that it has not. */
+  readonly missesCommits: boolean;
+}
+
 export interface ReplicaStatus {
   readonly role: Role;
   readonly term: Term;
+  /** Undefined also if the leader is silent, or if this member cannot send to it. */
   readonly leader: MemberId | undefined;
   readonly lastIndex: Index;
   readonly commitIndex: Index;
   readonly appliedIndex: Index;
   readonly firstIndex: Index;
+  /** The time since the last contact with a leader. Once this member cannot send to it, heartbeats do not count. */
   readonly leaderContactAgeMs: number;
+  readonly lag?: Lag | undefined;
   readonly clusterClock: ClusterTime;
   readonly recovering: boolean;
   /** The cluster's feature level at this member's applied index (base/levels.ts). */

@@ -78,6 +78,10 @@ describe('a rolling restart', () => {
     ['n4 is catching up', [{ ...restarted, appliedIndex: 8 }]],
     ['n4 is recovering', [{ ...restarted, recovering: true }]],
     ['n4 does not follow n1', [{ ...restarted, leaderId: 0 }]],
+    [
+      'n4 cannot connect',
+      [{ ...restarted, alarms: [{ kind: 'link', member: 'n4', memberId: 4, sinceMs: 0, message: '' }] }],
+    ],
     ['ssh exited with 255', new Error('ssh exited with 255')],
   ])('stops and explains how to resume: %s', async (reason, after) => {
     const cluster = new SimulatedCluster();

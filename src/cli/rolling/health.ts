@@ -32,9 +32,12 @@ export function healthOf(views: readonly MemberView[], earlier?: Health): Health
 
 function problemOf(status: MemberStatus, leader: MemberStatus | undefined, committed: number): string | undefined {
   if (status.recovering) return 'is recovering from data loss';
-  // Of the other alarms, only corruption counts. With the rest a member still serves, and a restart may even clear them.
-  if (status.alarms.some(({ kind, memberId }) => kind === 'corrupt' && memberId === status.memberId))
-    return 'has a corruption alarm';
+  // With the other alarms a member still serves, and a restart may even clear them.
+  const has = (alarm: string) =>
+    status.alarms.some(({ kind, memberId }) => kind === alarm && memberId === status.memberId);
+  if (has('corrupt')) return 'has a corruption alarm';
+  // Two members that follow the same leader may be unable to elect the next one.
+  if (has('link')) return 'cannot connect to another member';
   if (!leader) return undefined;
   if (status.leaderId !== leader.memberId || status.term !== leader.term) return `does not follow ${leader.name}`;
   return status.appliedIndex < committed ? 'is catching up' : undefined;

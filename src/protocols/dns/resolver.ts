@@ -42,7 +42,7 @@ export interface DnsResolverOptions {
   readonly ttlSeconds: number;
   /** The age of this member's state above which queries get SERVFAIL. Unlimited by default. */
   readonly maxStaleMs?: number | undefined;
-  readonly freshness?: Pick<Freshness, 'isCutOff' | 'staleMs'>;
+  readonly freshness?: Pick<Freshness, 'isCutOff' | 'staleMs' | 'isLeftBehind' | 'cutOffListeners'>;
   readonly random: Random;
   readonly log: Log;
   /** Counts DNS queries as anonymous requests. */
@@ -88,7 +88,7 @@ export class DnsResolver {
 
   private get directory(): Directory | undefined {
     const { replica, freshness, maxStaleMs = Number.POSITIVE_INFINITY } = this.options;
-    if (replica.differsFromMajority || replica.hasSteppedAside()) return undefined;
+    if (replica.differsFromMajority || replica.hasSteppedAside() || freshness?.isLeftBehind) return undefined;
     return (freshness?.staleMs ?? 0) > maxStaleMs ? undefined : this.follower.directory;
   }
 

@@ -74,6 +74,7 @@ export class DnsServer {
     }
     this.resolver.start();
     this.options.replica.stepAsideListeners.add(this.stepAside);
+    this.options.freshness?.cutOffListeners.add(this.onCutOff);
   }
 
   private async openUdp(): Promise<void> {
@@ -93,13 +94,18 @@ export class DnsServer {
   private readonly stepAside = (): void => {
     this.closeUdp();
     this.reopenTimer = setTimeout(() => {
-      if (this.options.replica.hasSteppedAside()) this.stepAside();
+      const { replica, freshness } = this.options;
+      if (replica.hasSteppedAside() || freshness?.isLeftBehind) this.stepAside();
       else
         this.openUdp().catch((error) => {
           this.onError(error);
           if (this.tcp.listening) this.stepAside();
         });
     }, reopenMs).unref();
+  };
+
+  private readonly onCutOff = (): void => {
+    if (this.udp && this.options.freshness?.isLeftBehind) this.stepAside();
   };
 
   private closeUdp(): void {
@@ -122,6 +128,7 @@ export class DnsServer {
     if (this.tcp.listening) this.tcp.close();
     for (const conversation of this.tcpConnections) conversation.close();
     this.options.replica.stepAsideListeners.delete(this.stepAside);
+    this.options.freshness?.cutOffListeners.delete(this.onCutOff);
     this.closeUdp();
   }
 

@@ -70,8 +70,9 @@ export class LeaderMonitor {
 }
 
 function isWithoutLeader(replica: Member, graceMs: number): boolean {
-  const { leader, leaderContactAgeMs } = replica.status();
-  return leader === undefined && leaderContactAgeMs >= graceMs;
+  const { leader, leaderContactAgeMs, lag } = replica.status();
+  // A leader that this member does not keep up with is of no use to its watchers.
+  return (leader === undefined && leaderContactAgeMs >= graceMs) || (lag?.ageMs ?? 0) >= graceMs;
 }
 
 const noop: Running = { cancel() {} };

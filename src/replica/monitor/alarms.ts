@@ -22,6 +22,7 @@ export const alarmKinds = [
   'issuer',
   'evacuation',
   'history',
+  'link',
 ] as const;
 export type AlarmKind = (typeof alarmKinds)[number];
 
@@ -34,6 +35,7 @@ export const localAlarmKinds: ReadonlySet<string> = new Set<AlarmKind>([
   'mount',
   'issuer',
   'history',
+  'link',
 ]);
 
 export interface Alarm {

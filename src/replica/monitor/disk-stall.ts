@@ -15,6 +15,8 @@ const limit = { elections: 10, minMs: 10_000 };
 const probeMs = { healthy: 5_000, stalled: 1_000 };
 /** The time for a peer's report to arrive. */
 const reportMs = 2_000;
+/** The time until the peers know of a stall that began together with one that is known already. */
+export const stallSpreadMs = probeMs.healthy + reportMs;
 
 interface Parts {
   readonly persister: Pick<Persister, 'busy'>;
@@ -50,7 +52,7 @@ export class DiskStall {
    * able to do without this member.
    */
   get havePeersReported(): boolean {
-    return this.stalledAt !== undefined && this.clock - this.stalledAt >= probeMs.healthy + reportMs;
+    return this.stalledAt !== undefined && this.clock - this.stalledAt >= stallSpreadMs;
   }
 
   /**

@@ -33,7 +33,7 @@ export interface MemberFitness {
   readonly phase: Phase;
   /** The resource that the member lacks, such as a correct clock, or, if it has stepped aside, last lacked. */
   readonly shortage: Shortage;
-  /** True if the member is serving, has all its data, can write, and could reach a leader recently. */
+  /** True if the member is serving, has all its data, can write, and has kept up with a leader recently. */
   readonly isActive: boolean;
   /** True if the member is current and ready to run health checks. Peers report this only while they are active. */
   readonly takesWork: boolean;
@@ -44,6 +44,14 @@ export interface MemberFitness {
 export interface Report extends MemberFitness {
   readonly disk: DiskStatus;
   readonly data: DataSize;
+}
+
+/** A member's view of the network, from which its peers learn about the links that they cannot see. */
+interface Links {
+  /** The members whose reports it receives. */
+  readonly heard: MemberId[];
+  /** The members that can write and lack nothing, and with which it has contact in both directions. It may be one. */
+  readonly partners: MemberId[];
 }
 
 /** A member sends a report after each measurement of its disk, and at least this often. */
@@ -66,12 +74,15 @@ interface Cluster {
   members(): readonly { readonly id: MemberId }[];
   ownFitness(): MemberFitness;
   ownReport(): Report;
+  /** True while this member recovers from data loss, or trails a leader that it is connected to. */
+  isCatchingUp(): boolean;
+  reaches(member: MemberId): boolean;
 }
 
 export class MemberReports {
   private readonly self: MemberId;
   private readonly ttlMs: number;
-  private readonly reports = new Map<MemberId, Report & { readonly at: number }>();
+  private readonly reports = new Map<MemberId, Report & Links & { readonly at: number }>();
   /** When each peer was last active with plenty of disk space. */
   private readonly roomyAt = new Map<MemberId, number>();
   /** Advances with ticks, so that a stall of this process does not make the other members look silent. */
@@ -103,12 +114,32 @@ export class MemberReports {
     return member === this.self ? this.cluster.ownFitness() : this.reports.get(member);
   }
 
-  /** Returns true if this member is a learner, or if the other active voters that pass the test form a quorum. */
+  /** Returns true if this member or a peer receives the reports of another member. */
+  isRunning(peer: MemberId): boolean {
+    return this.reports.has(peer) || [...this.reports.values()].some(({ heard }) => heard.includes(peer));
+  }
+
+  /** Returns true if a member and its partners form a quorum, so that it could commit as the leader. */
+  couldCommit(member: MemberId): boolean {
+    const { voters, outgoing } = this.cluster.membership();
+    const partners = member === this.self ? this.ownPartners() : (this.reports.get(member)?.partners ?? []);
+    return partners.includes(member) && isQuorum(voters, outgoing, (id) => partners.includes(id));
+  }
+
+  /**
+   * Returns true if this member is a learner, or if the other active voters that pass the test form a quorum. One of
+   * them may vouch for its partners, which this member may not reach, or may be keeping without a leader.
+   */
   canDoWithoutSelf(test: (peer: MemberFitness) => boolean = () => true): boolean {
-    return this.othersSuffice((id) => {
+    const counts = (id: MemberId): boolean => {
       const report = this.reports.get(id);
       return report?.isActive === true && test(report);
-    });
+    };
+    if (this.othersSuffice(counts)) return true;
+    return [...this.reports].some(
+      ([peer, { partners }]) =>
+        counts(peer) && partners.includes(peer) && this.othersSuffice((id) => partners.includes(id)),
+    );
   }
 
   /** True if the quorum depends on this member's disk even while that is low on space. */
@@ -145,7 +176,7 @@ export class MemberReports {
     const peers = this.cluster.members().filter(({ id }) => id !== from);
     this.sentAt = this.clock;
     if (peers.length === 0) return;
-    const data = encode(this.cluster.ownReport());
+    const data = encode(this.cluster.ownReport(), { heard: [...this.reports.keys()], partners: this.ownPartners() });
     for (const { id: to } of peers)
       this.options.transport.send({ kind: 'disk', from, to, token: 0, isResponse: false, data });
   }
@@ -163,6 +194,15 @@ export class MemberReports {
     this.reports.delete(peer);
   }
 
+  private ownPartners(): MemberId[] {
+    const { self, cluster } = this;
+    const peers = [...this.reports].flatMap(([id, { heard, partners }]) =>
+      partners.includes(id) && heard.includes(self) && cluster.reaches(id) ? id : [],
+    );
+    const { phase, shortage, isStalled } = cluster.ownFitness();
+    return phase === 'serving' && !shortage && !isStalled && !cluster.isCatchingUp() ? [self, ...peers] : peers;
+  }
+
   private othersSuffice(counts: (peer: MemberId) => boolean): boolean {
     const membership = this.cluster.membership();
     if (!isVoter(membership, this.self)) return true;
@@ -170,15 +210,15 @@ export class MemberReports {
   }
 }
 
-function encode({ disk, data, phase, shortage, isActive, takesWork, isStalled }: Report): Uint8Array {
+function encode({ disk, data, phase, shortage, isActive, takesWork, isStalled }: Report, links: Links): Uint8Array {
   // Older versions read only `active`, and must take over the health checks of a member that is not current.
   const activity = { active: isActive && takesWork, activeButBehind: isActive && !takesWork };
   const fitness = { phase: phases.indexOf(phase), shortage: shortages.indexOf(shortage), ...activity };
   const space = { ...disk, state: diskStates.indexOf(disk.state), largestUse: diskUses.indexOf(disk.use) };
-  return DiskReport.encode({ ...space, ...fitness, stalled: isStalled, ...data });
+  return DiskReport.encode({ ...space, ...fitness, stalled: isStalled, ...data, ...links });
 }
 
-function decode(bytes: Uint8Array): Report {
+function decode(bytes: Uint8Array): Report & Links {
   const report = DiskReport.decode(bytes);
   const { freeBytes, reserveBytes, appliedIndex, memoryBytes, historyBytes, storedBytes } = report;
   return {
@@ -189,5 +229,7 @@ function decode(bytes: Uint8Array): Report {
     isActive: report.active || report.activeButBehind,
     takesWork: report.active,
     isStalled: report.stalled,
+    heard: report.heard as MemberId[],
+    partners: report.partners as MemberId[],
   };
 }

@@ -10,9 +10,11 @@ import type { ReplicaOptions } from '../options.js';
 import type { Persister } from '../persister.js';
 import type { ClockMessage, DiskMessage, PeerStatus } from '../transport/transport.js';
 import type { Alarms } from './alarms.js';
+import { BrokenLinks } from './broken-links.js';
 import { CpuWait } from './cpu-wait.js';
 import { DiskSpace } from './disk-space.js';
 import { DiskStall } from './disk-stall.js';
+import { LeaderLag } from './leader-lag.js';
 import { MemberReports, type Phase } from './member-reports.js';
 import { Quota } from './quota.js';
 import { StepAside } from './step-aside.js';
@@ -37,9 +39,11 @@ export class Monitors {
   readonly diskStall: DiskStall;
   readonly syncTime: SyncTime;
   readonly cpuWait: CpuWait;
+  readonly leaderLag: LeaderLag;
   readonly stepAsideListeners = new Set<() => void>();
   private readonly reports: MemberReports;
   private readonly stepAside: StepAside;
+  private readonly brokenLinks: BrokenLinks;
   private readonly clocks: WallClocks | undefined;
 
   constructor(
@@ -57,6 +61,8 @@ export class Monitors {
       members: () => peers.list,
       ownFitness: () => this.stepAside,
       ownReport: () => this.stepAside.report,
+      isCatchingUp: () => consensus.status.recovering || this.leaderLag.lag?.isDisconnected === false,
+      reaches,
     });
     const consumerText = (): string => largestConsumerText(machine(), 'disk');
     this.diskSpace = new DiskSpace(self, options, peers, this.reports, alarms, consumerText);
@@ -64,6 +70,8 @@ export class Monitors {
     this.syncTime = new SyncTime(options);
     const { reports, syncTime } = this;
     this.diskStall = new DiskStall(options, { persister, syncTime, reports, alarms, members: peers });
+    this.brokenLinks = new BrokenLinks(options, { reports, alarms, members: peers, reaches });
+    this.leaderLag = new LeaderLag(options, { consensus, reaches, appliedIndex: () => machine().appliedIndex });
     this.stepAside = new StepAside(options, {
       reports: this.reports,
       quota: this.quota,
@@ -71,6 +79,7 @@ export class Monitors {
       alarms,
       members: peers,
       disk: () => this.diskSpace.own,
+      isLagging: () => this.leaderLag.lag !== undefined,
       hasWrongClock: () => this.clocks?.isWrong === true,
       reaches,
       machine,
@@ -114,6 +123,16 @@ export class Monitors {
     return this.reports.fitnessOf(member)?.isStalled === true;
   }
 
+  /** Returns true if a peer's reports arrive, whether or not this member can send to it. */
+  getsReportsFrom(peer: MemberId): boolean {
+    return this.reports.fitnessOf(peer) !== undefined;
+  }
+
+  /** See MemberReports.couldCommit. */
+  couldCommit(member: MemberId): boolean {
+    return this.reports.couldCommit(member);
+  }
+
   /** Reports alone do not suffice: a starved member sends them late, and older versions send none. */
   hearsFrom(member: MemberId): boolean {
     if (!this.deps.reaches(member)) return false;
@@ -148,6 +167,7 @@ export class Monitors {
   updatePhase(isIdle: boolean, now: number): Phase | undefined {
     const { consensus, callbacks } = this.deps;
     this.reports.tick();
+    this.leaderLag.tick();
     const before = this.stepAside.phase;
     this.stepAside.tick(consensus.status, isIdle, now);
     if (this.stepAside.phase === before) return undefined;
@@ -161,6 +181,7 @@ export class Monitors {
     this.clocks?.tick(now);
     this.updateQuota();
     this.diskSpace.tick(now);
+    this.brokenLinks.tick();
     const { consensus, peers } = this.deps;
     this.diskStall.tick(consensus.status.leader !== undefined && !this.isPaused, this.cpuWait.runMs);
     consensus.raft.setStalled(peers.list.flatMap(({ id }) => (this.hasStalledDisk(id) ? id : [])));
@@ -183,7 +204,8 @@ export class Monitors {
 
   /** Records a peer's report, and returns its phase. */
   onReport(message: DiskMessage): Phase {
-    const { disk, phase } = this.reports.onMessage(message);
+    const { disk, phase, data } = this.reports.onMessage(message);
+    this.leaderLag.onReport(message.from, data.appliedIndex);
     this.diskSpace.record(message.from, disk);
     return phase;
   }

@@ -39,6 +39,7 @@ interface Parts {
   readonly members: { readonly list: readonly { readonly id: MemberId; readonly name: string }[] };
   disk(): DiskStatus | undefined;
   hasWrongClock(): boolean;
+  isLagging(): boolean;
   /** True if this member can send to the given one, which may be itself. */
   reaches(member: MemberId): boolean;
   machine(): StateMachine;
@@ -81,9 +82,9 @@ export class StepAside implements MemberFitness {
       this.enter(this.nextPhase(lacking, status, isIdle, now), now);
       if (lacking || this.phase === 'serving') this.shortage = lacking;
     }
-    const hasLeader = now - this.leaderSeenAt < leaderlessElections * this.electionMs;
+    const followsLeader = now - this.leaderSeenAt < leaderlessElections * this.electionMs && !this.parts.isLagging();
     this.isStalled = stall.isStalled;
-    this.isActive = this.phase === 'serving' && !status.recovering && !this.isStalled && hasLeader;
+    this.isActive = this.phase === 'serving' && !status.recovering && !this.isStalled && followsLeader;
     this.takesWork = this.parts.takesWork();
     const hasChanged =
       phase !== this.phase ||

@@ -80,8 +80,8 @@ export class ClientBalancer {
 
   report(): Report {
     const { replica } = this;
-    const { leader, recovering, appliedIndex } = replica.status();
-    const isInSync = this.memberOf(replica.memberId)?.learner ? this.lag.isInSync : leader !== undefined;
+    const { leader, lag, recovering, appliedIndex } = replica.status();
+    const isInSync = this.memberOf(replica.memberId)?.learner ? this.lag.isInSync : leader !== undefined && !lag;
     const isHealthy =
       isInSync && !recovering && !replica.differsFromMajority && !replica.hasSteppedAside() && !this.isStopped;
     return { clients: this.clients.size, appliedIndex, isHealthy };

@@ -25,6 +25,11 @@ export function staleMsOf({ staleSinceMs }: Pick<Replica, 'staleSinceMs'>): numb
 export class Freshness {
   /** Called at every check while the member is cut off. `isNew` is true the first time. */
   readonly cutOffListeners = new Set<(isNew: boolean) => void>();
+  /**
+   * True if this member cannot send to a leader that is committing without it. Unlike in a partition, its clients can
+   * most likely reach a member that has newer data.
+   */
+  isLeftBehind = false;
   /** When this member last heard from a leader, or started. */
   private contactAt = 0;
   private checkedAt = 0;
@@ -68,7 +73,7 @@ export class Freshness {
   }
 
   stop(): void {
-    this.confirmation?.cancel();
+    this.cancelConfirmation();
   }
 
   /** Call this a few times per second. */
@@ -79,7 +84,7 @@ export class Freshness {
     // Raft counts ticks, so it does not notice that the process was suspended.
     if (now - this.checkedAt > limitMs) replica.staleSinceMs ??= this.contactAt;
     this.checkedAt = now;
-    const { role, leader, leaderContactAgeMs } = replica.status();
+    const { role, leader, leaderContactAgeMs, lag } = replica.status();
     if (leader !== undefined) this.contactAt = now - leaderContactAgeMs;
     // A leader steps down an election timeout after it last heard from a quorum.
     else if (this.wasLeader) this.contactAt -= this.options.electionMs;
@@ -87,8 +92,14 @@ export class Freshness {
     // A member that has just started may be far behind a healthy cluster that it has not reached yet.
     const graceMs = this.hasBeenFresh ? limitMs : Math.max(limitMs, limits.staleAfterStartMs);
     this.hasLostContact = now - this.contactAt > graceMs || (leader === undefined && this.isQuorumLost);
+    // A member that is still catching up after its start has nothing worth serving.
+    this.hasLostContact ||= lag !== undefined && this.hasBeenFresh;
+    this.isLeftBehind = lag?.isDisconnected === true && lag.missesCommits;
+    if (lag?.ageMs !== undefined) replica.staleSinceMs = now - lag.ageMs;
     if (this.hasLostContact) replica.staleSinceMs ??= this.contactAt;
-    if (replica.staleSinceMs !== undefined && !this.confirmation) this.confirm();
+    // A slow member completes barriers too, but long after they have proved anything.
+    if (lag) this.cancelConfirmation();
+    else if (replica.staleSinceMs !== undefined && !this.confirmation) this.confirm();
     if (this.isCutOff) this.reportCutOff();
   }
 
@@ -144,6 +155,11 @@ export class Freshness {
       if (!error) this.onFresh();
     });
     if (!isDone) this.confirmation = barrier;
+  }
+
+  private cancelConfirmation(): void {
+    this.confirmation?.cancel();
+    this.confirmation = undefined;
   }
 
   private onFresh(): void {

@@ -11,7 +11,10 @@ export class Readiness {
 
   constructor(private readonly calls: Calls) {}
 
-  readonly isReady = (): boolean => this.hasUsableState && this.calls.replica.status().leader !== undefined;
+  readonly isReady = (): boolean => {
+    const { leader, lag } = this.calls.replica.status();
+    return this.hasUsableState && leader !== undefined && !lag;
+  };
 
   /**
    * Called periodically. Also ends the streams of a diverged member or a lagging read replica, so that their clients

@@ -88,7 +88,8 @@ export class ClusterSurvey {
   private responsiveMember(member: MemberInfo, report: MemberReport, committed: number): Member {
     const lag = Math.max(0, committed - report.appliedIndex);
     const earlier = this.before.filter((each) => (each.report?.atMs ?? 0) <= report.atMs - freshMs);
-    const isBehind = !isVoting(report) || lag > toleratedEntries || report.appliedIndex < committedBy(earlier);
+    const isTrailing = report.lagging || lag > toleratedEntries || report.appliedIndex < committedBy(earlier);
+    const isBehind = !isVoting(report) || isTrailing;
     return {
       ...identityOf(member),
       state: isBehind ? 'behind' : 'upToDate',

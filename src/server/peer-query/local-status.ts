@@ -36,7 +36,7 @@ export class LocalStatus {
   private report(diskBytes: number): PeerQueryResults['status']['report'] {
     const { replica, version, reads } = this.calls;
     const { machine, hub } = replica;
-    const { role, term, commitIndex } = replica.status();
+    const { role, term, commitIndex, lag } = replica.status();
     const { keys, leases } = machine.status();
     const { writesApplied, shedCalls, stages, recentSyncMs, cpu } = replica.load();
     const { reads: refusedReads, ...refusedWrites } = shedCalls;
@@ -46,6 +46,7 @@ export class LocalStatus {
       commitIndex,
       revision: machine.revision,
       ...localHealth(this.calls),
+      ...(lag?.missesCommits && { lagging: true }),
       version,
       startedAtMs: Math.round(performance.timeOrigin),
       leadsSinceMs: replica.leadsSinceMs,

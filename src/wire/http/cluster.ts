@@ -27,6 +27,7 @@ export const MemberReport = z
       .boolean()
       .optional()
       .describe("The member's disk is not completing writes, so it does not count toward the quorum."),
+    lagging: z.boolean().optional().describe('The member hears from the leader, but does not keep up with it.'),
     version: z.string(),
     knownLevel: count,
     startedAtMs: time,
