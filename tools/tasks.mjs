@@ -27,7 +27,7 @@ const tasks = {
       [...ts('tools/verify/main.ts'), 'all'],
     ],
     soak: [
-      'The same for mutants, library-mutants, canary-rates, planted, twin, histories, fuzz and etcd-fuzz (2 h)',
+      'The same for mutants, library-mutants, canary-rates, planted, twin, histories, sweep, fuzz and etcd-fuzz (2 h)',
       { isRunner: true },
       [...ts('tools/verify/main.ts'), 'soak'],
     ],
@@ -60,6 +60,11 @@ const tasks = {
       "Operators' mistakes with two clusters of one name never mix their data, on 400 more seeds (5 min)",
       { tier: 'soak', reads: ['src'] },
       ['env', 'SEEDS=100-499', 'node', 'node_modules/vitest/vitest.mjs', 'run', 'test/replica/histories/mistakes'],
+    ],
+    sweep: [
+      'A healthy majority commits, and readers learn their age, during every combination of lasting faults (10 min)',
+      { tier: 'soak', reads: ['src'] },
+      ['env', 'SWEEP=all', 'node', 'node_modules/vitest/vitest.mjs', 'run', 'test/replica/lasting-faults/sweep'],
     ],
     fuzz: [
       'Fuzzes real members from a fresh seed (15 min)',
