@@ -18,12 +18,12 @@ export class Alarms {
   constructor(private readonly world: World) {}
 
   /** Real divergence is caught earlier by the chain hash (see states.ts), so any other alarm is false. */
-  onStep({ id, replica, platter, transport }: SimMember): void {
+  onStep({ id, replica, platter }: SimMember): void {
     const { now } = this.world;
     if (!platter.stuck) this.hungSince.delete(id);
     else if (!this.hungSince.has(id)) this.hungSince.set(id, now);
     if (now - (this.hungSince.get(id) ?? now) >= longHangMs) this.expected.add('diskstall').add('aside');
-    const isConnected = replica?.members.every((peer) => peer.id === id || transport?.isConnected(peer.id));
+    const isConnected = replica?.members.every((peer) => replica.peerQueries.linkTo(peer.id).connection === 'open');
     if (isConnected !== false) this.disconnectedSince.delete(id);
     else if (!this.disconnectedSince.has(id)) this.disconnectedSince.set(id, now);
     if (now - (this.disconnectedSince.get(id) ?? now) >= longDisconnectionMs) this.expected.add('link');
