@@ -9,14 +9,16 @@ import http, {
   type OutgoingHttpHeaders,
 } from 'node:http';
 import https from 'node:https';
-import { isIP } from 'node:net';
+import { isIP, type LookupFunction } from 'node:net';
 import { text as readText } from 'node:stream/consumers';
 import { lineageHeader } from '../../base/lineage.js';
 import { parseAddress } from '../../base/settings/address.js';
 import { errorMessage } from '../../base/thrown.js';
 import { Failback } from '../../client/connection/failback.js';
 import type { TlsOptions } from '../../client/connection/tls.js';
+import { lookupWithFallback } from '../../terminal/connect/lookup.js';
 import { agentHeaders, agentPaths } from '../../wire/agent.js';
+import { Spares } from './spares.js';
 import { TlsPool } from './tls-pool.js';
 
 export interface MemberRequest {
@@ -47,6 +49,11 @@ export class ConnectionRejected extends MemberError {
   }
 }
 
+interface Pool {
+  readonly agent: http.Agent;
+  readonly spares: Spares;
+}
+
 const connectMs = 2_000;
 const idleMs = 60_000;
 const maxIdleConnections = 16;
@@ -67,12 +74,13 @@ export class Members {
   /** The number of members that reads have left since the last response. */
   private failures = 0;
   private addresses: readonly string[];
-  private readonly pool: http.Agent;
+  private readonly pool: Pool;
+  private readonly lookups = new Map<string, LookupFunction>();
   private readonly inFlight = new Map<ClientRequest, string>();
   /** The members that have failed to respond to any request since the last successful heartbeat. */
   private readonly unresponsive = new Set<string>();
   /** Heartbeats keep their own connection, so that they never queue behind a burst of TLS handshakes. */
-  private readonly heartbeatPool: http.Agent;
+  private readonly heartbeatPool: Pool;
   /** The addresses that have responded at some time. */
   private responsive: readonly string[] = [];
   private readonly failback = this.failbackOf('current');
@@ -89,7 +97,10 @@ export class Members {
     this.current = endpoints[Math.floor(Math.random() * endpoints.length)] ?? '';
     this.reader = this.current;
     const options = { keepAlive: true, timeout: idleMs, maxFreeSockets: maxIdleConnections };
-    const newPool = () => (tls ? new TlsPool(options, tls) : new http.Agent(options));
+    const newPool = (): Pool => {
+      const agent = tls ? new TlsPool(options, tls) : new http.Agent(options);
+      return { agent, spares: new Spares((member) => this.open(member, { path: leaderQuery.path, agent }), connectMs) };
+    };
     this.pool = newPool();
     this.heartbeatPool = newPool();
   }
@@ -107,6 +118,7 @@ export class Members {
   learn(addresses: readonly string[]): void {
     this.addresses = [...new Set([...this.endpoints, ...addresses.filter((address) => parseAddress(address))])];
     this.responsive = this.responsive.filter((address) => this.addresses.includes(address));
+    for (const address of this.lookups.keys()) if (!this.addresses.includes(address)) this.lookups.delete(address);
   }
 
   /** Moves on to the next member, unless another request has already done so. */
@@ -161,32 +173,33 @@ export class Members {
    * @throws MemberError
    */
   send(member: string, { method, path, headers, body, signal }: MemberRequest): Promise<IncomingMessage> {
-    const { host = '', port } = parseAddress(member) ?? {};
+    const { agent, spares } = path.startsWith(`/v1/${agentPaths.heartbeat}`) ? this.heartbeatPool : this.pool;
     return new Promise((resolve, reject) => {
       let isConnected = false;
-      const request = (this.tls ? https : http).request({
-        host,
-        port,
-        // SNI must not be an IP address (RFC 6066 §3). The certificate is still verified against the address.
-        servername: isIP(host) === 0 ? host : '',
+      const request = this.open(member, {
         method,
         path,
         headers: { ...headers, 'content-length': Buffer.byteLength(body) },
-        agent: path.startsWith(`/v1/${agentPaths.heartbeat}`) ? this.heartbeatPool : this.pool,
+        agent,
         signal,
       });
       this.inFlight.set(request, member);
-      const timer = setTimeout(() => request.destroy(new Error('timed out connecting')), connectMs);
+      const timedOut = new Error('timed out connecting');
+      const timer = setTimeout(() => request.destroy(timedOut), connectMs);
       const onConnect = (): void => {
         isConnected = true;
         clearTimeout(timer);
       };
       request.on('socket', (socket) => {
         if (request.reusedSocket) onConnect();
-        else socket.once(this.tls ? 'secureConnect' : 'connect', onConnect);
+        else {
+          socket.once(this.tls ? 'secureConnect' : 'connect', onConnect);
+          spares.start(member);
+        }
       });
       request.on('response', (response) => {
         onConnect();
+        spares.forget(member);
         if (reasonIn(response) === 'CONNECTION_REJECTED') {
           this.onUnreachable(member);
           const onText = (text: string) => reject(new ConnectionRejected(member, text.trim().slice(0, 500)));
@@ -203,6 +216,7 @@ export class Members {
         reject(new MemberError(member, 'the member is not serving requests', true));
       });
       request.on('error', (error) => {
+        if (!request.reusedSocket && (signal.aborted || error === timedOut)) spares.noteTimeout(member);
         // A caller that gave up says nothing about the member.
         if (!signal.aborted) this.onUnreachable(member);
         const reason = signal.aborted ? 'timed out' : errorMessage(error);
@@ -214,6 +228,15 @@ export class Members {
       });
       request.end(body);
     });
+  }
+
+  private open(member: string, options: https.RequestOptions): ClientRequest {
+    const { host = '', port } = parseAddress(member) ?? {};
+    const lookup = this.lookups.get(member) ?? lookupWithFallback();
+    this.lookups.set(member, lookup);
+    // SNI must not be an IP address (RFC 6066 §3). The certificate is still verified against the address.
+    const servername = isIP(host) === 0 ? host : '';
+    return (this.tls ? https : http).request({ host, port, servername, lookup, ...options });
   }
 
   put(path: string, headers: OutgoingHttpHeaders, body: Buffer | string, timeoutMs: number): Promise<Reply> {
@@ -283,8 +306,8 @@ export class Members {
   close(): void {
     this.failback.stop();
     this.readerFailback.stop();
-    this.pool.destroy();
-    this.heartbeatPool.destroy();
+    this.pool.agent.destroy();
+    this.heartbeatPool.agent.destroy();
   }
 }
 

@@ -2,17 +2,15 @@
  * The CLI uses the members' HTTP/2 implementation instead of grpc-js (see client/connection/transport.ts for why).
  * Like the client library, it ignores proxy environment variables.
  */
-import dns, { type LookupAddress } from 'node:dns';
 import { connect, isIP, type LookupFunction, type Socket } from 'node:net';
 import { connect as connectTls, type SecureContext } from 'node:tls';
-import { promisify } from 'node:util';
 import { limits } from '../../base/limits.js';
-import { LastAddresses } from '../../client/connection/last-addresses.js';
 import { hostOf, secureContext, type TlsOptions } from '../../client/connection/tls.js';
 import type { OpenTransport } from '../../client/connection/transport.js';
 import type { Tuning } from '../../client/options.js';
 import { Channel } from '../../net/grpc/channel.js';
 import { defaultDialTiming } from '../../net/grpc/hedged-dial.js';
+import { lookupWithFallback } from './lookup.js';
 import { MessageStream } from './message-stream.js';
 
 type Timings = Pick<Tuning, 'reconnectStartMs' | 'reconnectCapMs' | 'pingMs' | 'pingTimeoutMs'>;
@@ -58,18 +56,6 @@ export const lightTransport: OpenTransport = (address, tls, tuning) => {
     close: () => channel.close(),
   };
 };
-
-/** Returns the `lookup` option for the connections to one host. */
-function lookupWithFallback(): LookupFunction {
-  const addresses = new LastAddresses<LookupAddress[]>();
-  return (host, options, done) =>
-    addresses
-      .resolve(() => promisify(dns.lookup)(host, { ...options, all: true }))
-      .then(
-        (found) => (options.all ? done(null, found) : done(null, found[0]?.address ?? '', found[0]?.family)),
-        (error: Error) => done(error, []),
-      );
-}
 
 /** Node's default of 250 ms per resolved address is too short for intercontinental links. */
 const attemptTimeoutMs = 1_000;
