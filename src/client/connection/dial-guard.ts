@@ -11,17 +11,9 @@ export class DialGuard {
   /** @param onConnected called for each TCP connection, before any handshake */
   constructor(private readonly onConnected?: (socket: Socket) => void) {}
 
-  /** Makes `abort()` apply to these addresses. grpc-js passes an address to `net.connect` as its options. */
-  guardAddresses({ addresses }: experimental.Endpoint): experimental.Endpoint {
-    const signalOf = () => this.controller.signal;
-    return {
-      addresses: addresses.map((address) => ({
-        ...address,
-        get signal() {
-          return signalOf();
-        },
-      })),
-    };
+  /** Makes `abort()` apply to the sockets for this address. grpc-js passes an address to `net.connect` as its options. */
+  guardAddress(address: experimental.SubchannelAddress): experimental.SubchannelAddress {
+    return Object.defineProperty({ ...address }, 'signal', { enumerable: true, get: () => this.controller.signal });
   }
 
   guardCredentials(credentials: ChannelCredentials): ChannelCredentials {

@@ -52,7 +52,11 @@ class MemberResolver implements experimental.Resolver {
     };
     const guard: DialGuard = this.options[guardOption];
     const onResolved = (endpoints: Endpoints) =>
-      report(experimental.statusOrFromValue(endpoints.map((each) => guard.guardAddresses(each))));
+      report(
+        experimental.statusOrFromValue(
+          endpoints.map((each) => ({ addresses: each.addresses.map((address) => guard.guardAddress(address)) })),
+        ),
+      );
     const addresses: LastAddresses<Endpoints> = this.options[addressesOption];
     addresses
       .resolve(() => this.lookUp(), onResolved)

@@ -9,6 +9,7 @@ import { type Backend, Balancer } from '../balancing/balancer.js';
 import type { RosterEntry } from '../balancing/roster.js';
 import type { ResolvedRouting } from '../registry/routing.js';
 import { BalancerConfig, lbName } from './balancer-config.js';
+import { withConnectTimeout } from './connect-timeout.js';
 import { CallCounts, ChannelPicker } from './picker.js';
 
 /**
@@ -82,6 +83,7 @@ export class ServiceLoadBalancer implements experimental.LoadBalancer {
       gone.delete(name);
       if (this.leaves.has(name)) continue;
       const helper = experimental.createChildChannelControlHelper(this.channel, {
+        createSubchannel: withConnectTimeout(this.channel),
         updateState: (state, _picker, error) => this.onLeafState(state, error),
       });
       const leaf = new experimental.LeafLoadBalancer(endpoint, helper, options, note);
