@@ -9,6 +9,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { assert } from '../../base/assert.js';
 import { SharedWork } from '../../base/async/shared-work.js';
+import { within } from '../../base/async/timers.js';
 import { QuorateError } from '../../base/errors.js';
 import { errorMessage } from '../../base/thrown.js';
 import { secureContext } from '../../client/connection/tls.js';
@@ -17,7 +18,10 @@ import { dial } from '../../terminal/connect/light-transport.js';
 import { bootstrapOf, ownToken, uriOf } from './bootstrap.js';
 import { findXdsServers } from './servers.js';
 
+/** After this long, the next address is tried. */
 const connectMs = 2_000;
+/** A TLS handshake may go on for this long meanwhile, which is within the 20 s that gRPC clients wait. */
+const handshakeMs = 15_000;
 /** A member pings a quiet connection every 30 s, so a longer silence means that it is frozen or unreachable. */
 const idleTimeoutMs = 45_000;
 
@@ -95,20 +99,45 @@ export class XdsRelay {
 
   private async connect(program: Socket): Promise<Socket> {
     let failure: unknown = new Error('no xDS address is known');
-    for (const address of this.addresses) {
-      if (program.destroyed) break;
-      const socket = this.track(dial(address, secureContext(this.servers.tls)));
-      try {
-        await once(socket, this.servers.tls ? 'secureConnect' : 'connect', { signal: AbortSignal.timeout(connectMs) });
-        // A frozen member still accepts connections, so the next attempt starts with another one.
-        this.addresses = [...this.addresses.filter((each) => each !== address), address];
-        return socket.setNoDelay().setTimeout(idleTimeoutMs, () => socket.destroy());
-      } catch (error) {
-        failure = new Error(`${address}: ${errorMessage(error)}`);
-        socket.destroy();
+    const sockets: Socket[] = [];
+    const attempts: Promise<{ socket: Socket; address: string }>[] = [];
+    let isConnected = false;
+    let winner: Socket | undefined;
+    try {
+      for (const address of this.addresses) {
+        if (program.destroyed) break;
+        const socket = this.track(dial(address, secureContext(this.servers.tls)));
+        sockets.push(socket);
+        const attempt = this.establish(socket).then(() => {
+          isConnected = true;
+          return { socket, address };
+        });
+        attempts.push(attempt);
+        const failed = attempt.catch((error: unknown) => (failure = new Error(`${address}: ${errorMessage(error)}`)));
+        await within(Promise.race([failed, Promise.any(attempts).catch(() => {})]), connectMs);
+        if (isConnected) break;
       }
+      const { socket, address } = await Promise.any(attempts).catch(() => Promise.reject(failure));
+      winner = socket;
+      // A frozen member still accepts connections, so the next attempt starts with another one.
+      this.addresses = [...this.addresses.filter((each) => each !== address), address];
+      return socket.setNoDelay().setTimeout(idleTimeoutMs, () => socket.destroy());
+    } finally {
+      for (const socket of sockets) if (socket !== winner) socket.destroy(new Error('another address was faster'));
     }
-    throw failure;
+  }
+
+  private async establish(socket: Socket): Promise<void> {
+    const timeOut = () => socket.destroy(new Error('timed out connecting'));
+    const timers = [
+      setTimeout(() => socket.connecting && timeOut(), connectMs).unref(),
+      setTimeout(timeOut, handshakeMs).unref(),
+    ];
+    try {
+      await once(socket, this.servers.tls ? 'secureConnect' : 'connect');
+    } finally {
+      for (const timer of timers) clearTimeout(timer);
+    }
   }
 
   private track(socket: Socket): Socket {
