@@ -64,7 +64,7 @@ func (f *tlsFiles) dial(ctx context.Context, network, address string) (net.Conn,
 	// Certificates would leave out one from a CA that the member does not name, and the member could not say why.
 	present := func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return f.pair.Load(), nil }
 	config := &tls.Config{RootCAs: f.pool.Load(), GetClientCertificate: present}
-	dialer := tls.Dialer{NetDialer: &net.Dialer{Timeout: requestTimeout}, Config: config}
+	dialer := tls.Dialer{NetDialer: dialerFor(ctx), Config: config}
 	return dialer.DialContext(ctx, network, address)
 }
 

@@ -52,6 +52,7 @@ type channel struct {
 	turn       chan struct{} // Holds a token while a request is in progress.
 	member     atomic.Int64  // The member of the latest request.
 	onFailover func(member int64)
+	spares     spares
 	stale      map[int64]bool // The members that a retry would not help. Only the goroutine that polls changes it.
 }
 
@@ -109,9 +110,12 @@ func newChannel(config Config, files *tlsFiles) *channel {
 	if c.http == nil {
 		// It uses no proxy and follows no redirects, so the token goes only to members.
 		direct := &http.Transport{
-			TLSClientConfig:     config.TLS,
-			DialContext:         (&net.Dialer{Timeout: requestTimeout}).DialContext,
-			TLSHandshakeTimeout: requestTimeout,
+			TLSClientConfig: config.TLS,
+			DialContext: func(ctx context.Context, network, address string) (net.Conn, error) {
+				return dialerFor(ctx).DialContext(ctx, network, address)
+			},
+			TLSHandshakeTimeout: spareTimeout,
+			MaxIdleConnsPerHost: 1,
 			DisableCompression:  true,
 		}
 		if c.http = direct; files != nil {
@@ -123,6 +127,7 @@ func newChannel(config Config, files *tlsFiles) *channel {
 
 func (t *transport) close() {
 	for _, each := range []*channel{t.polls, t.control} {
+		each.spares.clear()
 		(&http.Client{Transport: each.http}).CloseIdleConnections()
 	}
 }
@@ -195,7 +200,7 @@ func (t *transport) do(ctx context.Context, via *channel, r request) error {
 	tokenErr, failures := t.readToken(), []string{}
 	for index, isOutOfTurn := range t.attempts(via, r.wait) {
 		via.member.Store(index)
-		err := t.send(ctx, via.http, index, r, body)
+		err := t.send(ctx, via, index, r, body)
 		if isOutOfTurn && (err == nil || statusOf(err) != 0) {
 			t.current.Store(index)
 		}
@@ -209,6 +214,7 @@ func (t *transport) do(ctx context.Context, via *channel, r request) error {
 		if timeout := net.Error(nil); errors.As(err, &timeout) && timeout.Timeout() {
 			// A second timeout would use up the time that a lease leaves for the other members.
 			t.responsive[index].Store(false)
+			via.spares.noteTimeout(index)
 			err = errors.New("timed out")
 		}
 		if r.wait > 0 && r.unheld != nil {
@@ -228,7 +234,7 @@ func (t *transport) do(ctx context.Context, via *channel, r request) error {
 	return fmt.Errorf("%w: %s", ErrUnreachable, strings.Join(failures, "; "))
 }
 
-func (t *transport) send(ctx context.Context, via http.RoundTripper, member int64, r request, body []byte) error {
+func (t *transport) send(ctx context.Context, via *channel, member int64, r request, body []byte) error {
 	target, timeout := t.members[member], requestTimeout
 	if r.timeout != nil {
 		timeout = r.timeout()
@@ -251,12 +257,18 @@ func (t *transport) send(ctx context.Context, via http.RoundTripper, member int6
 	if token := t.token.Load().(string); token != "" {
 		req.Header.Set("Authorization", "Bearer "+token)
 	}
-	res, err := via.RoundTrip(req)
+	via.spares.start(via.http, member, req)
+	res, err := via.http.RoundTrip(req)
 	if err != nil {
 		return err
 	}
 	defer res.Body.Close()
 	t.responsive[member].Store(true)
+	if res.StatusCode < http.StatusInternalServerError {
+		via.spares.clear()
+	} else {
+		via.spares.forget(member)
+	}
 	if cluster := res.Header.Get("Quorate-Cluster"); clusterIdentity.MatchString(cluster) {
 		t.cluster.Store(cluster)
 	}

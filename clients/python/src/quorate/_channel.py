@@ -14,10 +14,13 @@ from typing import Any, NamedTuple, TypeVar
 
 from ._errors import NoQuorum, QuorateError, rejection
 from ._members import Members, Round, Target
+from ._threads import Task
 
 T = TypeVar("T")
 
 TIMEOUT_SECONDS = 3
+# How long a spare connection waits for a member that is slow to accept it.
+SPARE_SECONDS = 30
 MAX_RESPONSE_BYTES = 64 << 20
 
 
@@ -48,6 +51,8 @@ class Channel:
         self._lock = threading.Lock()
         self._socket: socket.socket | None = None
         self.target: Target | None = None
+        # The targets at which a new connection has timed out since the last response, and their spare connections.
+        self._slow: dict[Target, _Spare | None] = {}
         # While this is set, every request fails at once.
         self.is_interrupted = False
 
@@ -81,6 +86,7 @@ class Channel:
 
     def close(self) -> None:
         self.interrupt()
+        self._drop_spares()
         # Only a DNS lookup can hold the lock for long.
         if self._lock.acquire(timeout=0.5):
             self._disconnect()
@@ -88,6 +94,8 @@ class Channel:
 
     def abandon(self) -> None:
         """Closes a forked child's copy of the socket, which would hide the parent's exit from the member."""
+        for spare in filter(None, self._slow.values()):
+            spare.abandon()
         if self._socket:
             with suppress(OSError):
                 os.close(self._socket.detach())
@@ -115,7 +123,12 @@ class Channel:
     def _try(self, target: Target, request: _Request, read: Callable[[Response, str], T], wait: float, end: float) -> T:
         token_problem = self._members.reread_token()
         try:
-            return read(self._exchange(target, request, wait, end), token_problem)
+            response = self._exchange(target, request, wait, end)
+            if response.status < 500:
+                self._drop_spares()
+            elif spare := self._slow.pop(target, None):
+                spare.close()
+            return read(response, token_problem)
         except QuorateError:
             raise
         except Exception as error:
@@ -128,13 +141,27 @@ class Channel:
             raise
 
     def _exchange(self, target: Target, request: _Request, wait: float, end: float) -> Response:
+        if (spare := self._slow.get(target)) and spare.task.join(0):
+            self._disconnect()
+            self.target, self._socket, self._slow[target] = target, spare.take(), None
         if self._socket and self.target == target:
             # The member or a proxy may have closed the idle connection.
             with suppress(ConnectionError, ssl.SSLEOFError):
                 return self._send(self._socket, target, request, min(end, _after(wait)))
         self._disconnect()
-        connection = self._connect(target, min(end, _after(0)))
-        return self._send(connection, target, request, min(end, _after(wait)))
+        if target in self._slow and not self._slow[target] and not self.is_interrupted:
+            self._slow[target] = _Spare(self._members, target)
+        try:
+            connection = self._connect(target, min(end, _after(0)))
+            return self._send(connection, target, request, min(end, _after(wait)))
+        except TimeoutError:
+            self._slow.setdefault(target, None)
+            raise
+
+    def _drop_spares(self) -> None:
+        slow, self._slow = self._slow, {}
+        for spare in filter(None, list(slow.values())):
+            spare.close()
 
     def _connect(self, target: Target, end: float) -> socket.socket:
         if target.family == socket.AF_UNSPEC:
@@ -142,7 +169,8 @@ class Channel:
         # The socket is stored before each blocking step, so that interrupt() can end that step.
         self.target, self._socket = target, socket.socket(target.family)
         self._socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, True)
-        self._limit(self._socket, end)
+        # A new attempt gets through sooner than the kernel's later retransmissions.
+        self._limit(self._socket, min(end, _after(0)))
         self._socket.connect(target.address)
         if target.url.scheme == "https" and (tls := self._members.tls()):
             secure = tls.wrap_socket(self._socket, server_hostname=target.url.hostname, do_handshake_on_connect=False)
@@ -188,6 +216,35 @@ class Channel:
         connection, self._socket = self._socket, None
         if connection:
             connection.close()
+
+
+class _Spare(Channel):
+    """A connection that waits in the background until a member serves it.
+
+    A request gives up early, so that it can fail over. Alone, it would never reach the front of a long backlog.
+    """
+
+    def __init__(self, members: Members, target: Target) -> None:
+        super().__init__(members)
+        self.task = Task("connect", lambda: self._open(target))
+
+    def take(self) -> socket.socket | None:
+        """Returns the connection, or None if the attempt has failed. The task must have ended."""
+        connection, self._socket = self._socket, None
+        return connection
+
+    def abandon(self) -> None:
+        super().abandon()
+        self.task.abandon()
+
+    def _open(self, target: Target) -> None:
+        end = time.monotonic() + SPARE_SECONDS
+        with self._lock:
+            try:
+                # Any response shows that the member has accepted the connection.
+                self._send(self._connect(target, end), target, _Request("GET", "", b""), end)
+            except Exception:
+                self._disconnect()
 
 
 def _after(wait: float) -> float:

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { readFile } from 'node:fs/promises';
-import { connect, createServer } from 'node:net';
+import { connect, createServer, type Socket } from 'node:net';
 import { pipeline } from 'node:stream';
 import { setTimeout as pause } from 'node:timers/promises';
 import { authority } from '../../../support/certificates.js';
@@ -61,6 +61,28 @@ async function expectNoDials({ connections }: MemberProxy, during: () => Promise
   const { total } = connections;
   await during();
   await ifPrompt(() => assert.equal(connections.total, total, 'the client still dials'));
+}
+
+/** Stands in front of a member. After `restart`, each connection waits that long before it is served. */
+async function slowRelay(s: Stage, { endpoint }: { readonly endpoint: string }) {
+  const sockets: Socket[] = [];
+  let acceptMs = 0;
+  const relay = createServer(async (socket) => {
+    sockets.push(socket.on('error', () => {}));
+    await pause(acceptMs);
+    if (!socket.destroyed) pipeline(socket, connect(Number(endpoint.split(':')[1]), '127.0.0.1'), socket, () => {});
+  });
+  const restart = (ms: number): void => {
+    acceptMs = ms;
+    for (const socket of sockets.splice(0)) socket.destroy();
+  };
+  const port = await freePort();
+  await once(relay.listen(port, '127.0.0.1'), 'listening');
+  s.defer(() => {
+    relay.close();
+    restart(0);
+  });
+  return { endpoint: `127.0.0.1:${port}`, restart };
 }
 
 const pollsOf = ({ requests }: MemberProxy) => requests.filter(({ path }) => path.endsWith('/poll'));
@@ -180,6 +202,23 @@ export const connecting: readonly Scenario[] = [
     isSlow: true,
     run: (s) => checkFailover(s, { frozen: (member) => member.freeze() }),
   },
+  ...[false, true].map(
+    (isSecure): Scenario => ({
+      name: `reaches a member that takes 5 s to accept a connection, ${isSecure ? 'with' : 'without'} TLS`,
+      covers: ['is slow to accept'],
+      after: { libraries: '0.9.0' },
+      isSlow: true,
+      async run(s) {
+        const { admin = s.admin, env = {} } = isSecure ? await s.login([`config read ${s.document}`]) : {};
+        const member = await slowRelay(s, isSecure ? await s.fixtures.secure() : s.member);
+        const program = await s.start({ via: [{ endpoint: `${isSecure ? 'https://' : ''}${member.endpoint}` }], env });
+        assert.equal(await program.run('watch', { name: s.document }), 'one');
+        member.restart(5_000);
+        await s.put('two', admin);
+        await program.untilValue(s.document, 'two');
+      },
+    }),
+  ),
   {
     name: 'leaves a failed member alone until it needs it again',
     covers: ['does not dial the member that it left'],

@@ -59,6 +59,7 @@ final class Channel {
   private final Members members;
   private final Consumer<Target> onFailover;
   private final ReentrantLock turn = new ReentrantLock(true);
+  private final Spares spares;
   private volatile Connection connection;
   /** While this is set, every request fails at once. */
   volatile boolean isInterrupted;
@@ -66,6 +67,7 @@ final class Channel {
   Channel(Members members, Consumer<Target> onFailover) {
     this.members = members;
     this.onFailover = onFailover;
+    spares = new Spares(members);
   }
 
   static void require(boolean isValid) {
@@ -107,6 +109,12 @@ final class Channel {
     disconnect();
   }
 
+  /** Like {@link #interrupt}, and also ends the attempts in the background. */
+  void close() {
+    interrupt();
+    spares.clear();
+  }
+
   private <T> T tryMembers(Request<T> first, Deadline end, Round round, Timeouts timeouts) throws QuorateException {
     Request<T> request = first;
     String tokenProblem = members.rereadToken();
@@ -120,6 +128,11 @@ final class Channel {
           members.cluster = response.cluster();
         }
         int status = response.status();
+        if (status < 500) {
+          spares.clear();
+        } else {
+          spares.forget(target);
+        }
         boolean isRaw = request.body() == null;
         if (status != 200 && !(isRaw && status == 304)) {
           round.lacksQuorum |= response.body().contains("\"NO_QUORUM\"");
@@ -155,6 +168,12 @@ final class Channel {
 
   private Connection.Response exchange(Target target, Request<?> request, Deadline end, int timeoutMs)
       throws IOException {
+    require(!isInterrupted);
+    Connection spare = isUsing(target) && connection.isOpen() ? null : spares.take(target);
+    if (spare != null) {
+      disconnect();
+      connection = spare;
+    }
     if (isUsing(target) && connection.isOpen()) {
       try {
         return exchange(request, end, timeoutMs);
@@ -165,8 +184,14 @@ final class Channel {
     disconnect();
     connection = new Connection(target);
     require(!isInterrupted);
-    connection.open(members.tls(), end.orEarlier(Deadline.in(timeoutMs)));
-    return exchange(request, end, timeoutMs);
+    Deadline openEnd = end.orEarlier(Deadline.in(timeoutMs));
+    try {
+      connection.open(members.tls(), openEnd, openEnd);
+      return exchange(request, end, timeoutMs);
+    } catch (SocketTimeoutException e) {
+      spares.noteTimeout(target);
+      throw e;
+    }
   }
 
   private Connection.Response exchange(Request<?> request, Deadline end, int timeoutMs) throws IOException {

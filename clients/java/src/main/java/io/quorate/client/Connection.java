@@ -44,13 +44,14 @@ final class Connection {
     this.target = target;
   }
 
-  void open(SSLSocketFactory tls, Deadline end) throws IOException {
+  void open(SSLSocketFactory tls, Deadline connectEnd, Deadline handshakeEnd) throws IOException {
     if (target.address() == null) {
       throw new UnknownHostException(target.uri().getHost());
     }
-    deadline = end;
+    deadline = connectEnd;
     raw.setTcpNoDelay(true);
     raw.connect(new InetSocketAddress(target.address(), target.port()), timeoutMs());
+    deadline = handshakeEnd;
     if (target.isSecure()) {
       var secure = (SSLSocket) tls.createSocket(raw, target.uri().getHost(), target.port(), true);
       var parameters = secure.getSSLParameters();

@@ -166,8 +166,8 @@ final class Poller {
       }
     } finally {
       stop();
-      polls.interrupt();
-      control.interrupt();
+      polls.close();
+      control.close();
       giveUpWaiting();
     }
     for (Thread thread : threads) {
