@@ -48,6 +48,8 @@ it('a follower that cannot dial reports its age, sends its readers away, and is 
   const resolve = () => resolver.resolveSrv('web.service.quorate').catch(() => []);
   await until('DNS lists both', async () => (await resolve()).length === 2);
   const get = (url: string) => fetch(`http://${cluster.member(victim).client}${url}`);
+  const index = (await get('/v1/health/service/web')).headers.get('x-consul-index');
+  const blocked = get(`/v1/health/service/web?index=${index}&wait=10m`);
 
   for (const link of links.get(victim) ?? []) link.close();
   // The leader sends no more once this many appends are unacknowledged.
@@ -56,7 +58,8 @@ it('a follower that cannot dial reports its age, sends its readers away, and is 
   await until('the view that can move has the change', () => mobile?.current.size === 1);
   await until('DNS has the change', async () => (await resolve()).length === 1);
   await until('the view that cannot move knows its age', () => (pinned?.staleMs ?? 0) > 0);
-  const stale = await get('/v1/health/service/web?stale');
+  expect((await get('/v1/health/service/web?max_stale=1s')).status).toBe(500);
+  const stale = await blocked;
   expect(Number(stale.headers.get('x-consul-lastcontact'))).toBeGreaterThan(2_000);
   expect([stale.headers.get('x-consul-knownleader'), (await get('/readyz')).status]).toEqual(['false', 503]);
   await until('status names it', async () =>

@@ -168,7 +168,16 @@ class BlockingQuery extends LongPoll implements Requester, QueryWaiter {
 
   protected unsubscribe(): void {
     this.request.responses.watches.remove(this);
+    this.call.freshness.cutOffListeners.delete(this.onCutOff);
   }
+
+  /** The change would never come, so the client learns now how old its result is, or that it must ask another member. */
+  private readonly onCutOff = (): void => {
+    if (!this.call.freshness.isLeftBehind) return;
+    this.cancel();
+    this.end = 0;
+    this.run();
+  };
 
   private onPermissionsChanged(): void {
     if (this.seen && this.permissions !== this.call.permissions) this.request.responses.watches.onChange(this.queryKey);
@@ -196,6 +205,8 @@ class BlockingQuery extends LongPoll implements Requester, QueryWaiter {
     }
     this.seen = response.fingerprint;
     this.request.responses.watches.add(this, revision);
+    // Later queries wait as usual, or a client without another member would spin.
+    if (!call.freshness.isLeftBehind) call.freshness.cutOffListeners.add(this.onCutOff);
     this.wait(this.end - performance.now());
   }
 
