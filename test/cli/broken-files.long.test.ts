@@ -50,6 +50,19 @@ it.each([
   expect(errors).not.toContain('hunter2');
 });
 
+it.each(['yaml', 'properties', 'toml', 'env'])(
+  'an empty .%s file gets a warning that does not fail --strict',
+  async (type) => {
+    save(`conf/a.${type}`, '\n');
+    for (const line of ['config push conf prod --yes', `config put prod/b.${type} --file conf/a.${type}`])
+      expect(await quorate(`${line} --strict`)).toMatchObject({
+        code: 0,
+        errors: expect.stringMatching(/^warning: prod\/[ab]\.\w+: the value is empty$/m),
+      });
+    expect(await quorate(`config put prod/notes.txt --file conf/a.${type}`)).toMatchObject({ code: 0, errors: '' });
+  },
+);
+
 it('the bundled CLI loads every parser', async () => {
   for (const format of ['json', 'toml', 'xml', 'yaml']) save(`conf/a.${format}`, '[');
   const words = [packageFile('dist/bin/quorate.cjs'), 'config', 'push', 'conf', 'prod', '--endpoints', address()];
@@ -69,7 +82,6 @@ it('the bundled CLI reads a document without loading node:crypto, which is slow'
 it('--strict accepts valid files in unusual forms', async () => {
   save('conf/a.yaml', 'a: [\n  1\n]\n---\nb: 2');
   save('conf/tags.yaml', 'a: !Ref b');
-  save('conf/empty.yaml', '');
   save('conf/a.json', '\uFEFF{"id": 1805193908859179009}\r\n');
   save('conf/a.properties', '# C:\\users\na=C:\\\\users \\u00e4');
   save('conf/a.xml', '<!DOCTYPE a [<!ENTITY b "c">]><a>&b;</a>');

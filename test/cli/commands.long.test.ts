@@ -486,13 +486,16 @@ describe('cluster and status', () => {
       code: 4,
       errors: expect.stringContaining('127.0.0.1:1 is already used by member n9'),
     });
-    const advice = expect.stringMatching(/save its audit log.*wipe its data directory.*rotate --session-key/s);
+    const advice = expect.stringMatching(
+      /remove n9 from the endpoints.*Python, Go and Java.*save its audit log.*wipe its data directory.*rotate --session-key/s,
+    );
     expect(await quorate('cluster remove n9')).toMatchObject({ output: 'n9 is removed\n', errors: advice });
     expect(await quorate('cluster remove n9')).toMatchObject({ code: 3 });
     const last = await quorate('cluster remove n1');
     expect(last).toMatchObject({ code: 4, errors: expect.stringContaining('the last voter cannot be removed') });
     const replaced = await quorate(`cluster replace n1 n7 ${at}`);
     expect(replaced.output).toBe('n7 will replace n1 once it has caught up\n');
+    expect(replaced.errors).toMatch(/put 127.0.0.1:1 in its place in the endpoints.*Python, Go and Java/s);
     expect((await quorate('cluster remove n7')).code).toBe(0);
   });
 

@@ -215,7 +215,7 @@ it('the CLI and the HTTP API show the shares that a load balancer gets, and why 
   });
   const { output } = await quorate('service instances prod/split');
   expect(output).toMatch(
-    /\ni0 .* 0% +the traffic split .*\ni1 .* 75% +-\ni2 .* 25% +-\ni3 .* 0% +repair \(set by tester\)/,
+    /\ni0 .* 0% +the traffic split .*\ni1 .* 75% +weight set by tester \(its own is 100\)\ni2 .* 25% +-\ni3 .* 0% +repair \(set by tester\)/,
   );
   expect((await quorate('service instances prod/split --version 2.0.0')).output).toMatch(/\ni0 .* 0% /);
 });

@@ -71,9 +71,15 @@ export async function valueProblems(value: Value, mayQuote: boolean): Promise<st
 
 /** Describes likely mistakes that do not make the value invalid. They never quote from it. */
 export async function likelyMistakes(value: Value): Promise<string[]> {
+  const { name, contentType, bytes } = value;
+  const format = declaredFormat({ contentType, key: contentType ? '' : name });
+  const { text } = decodeTextFile(bytes);
+  // These formats allow it, but an empty file is usually the output of a command that failed.
+  if (format !== 'JSON' && format !== 'text' && format !== undefined && text.trim() === '')
+    return ['the value is empty'];
   if (formatToCheck(value) !== 'YAML') return [];
   const { yamlWarnings } = await import('../../base/formats/yaml-warnings.js');
-  return yamlWarnings(decodeTextFile(value.bytes).text).map(({ line, message }) => `line ${line} has ${message}`);
+  return yamlWarnings(text).map(({ line, message }) => `line ${line} has ${message}`);
 }
 
 export function strictOption(): Option {

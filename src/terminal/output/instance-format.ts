@@ -34,7 +34,7 @@ export function instanceTable(instances: readonly Instance[], plan: TrafficPlan<
       metadata(instance),
       ...ifOrigins(instance.origin ? `${instance.origin.kind}/${instance.origin.name}` : ''),
       formatShare(plan.of(instance).share),
-      [unhealthyReason(instance, time(instance.healthChangedAtMs)), shareReason(instance, plan)]
+      [unhealthyReason(instance, time(instance.healthChangedAtMs)), shareReason(instance, plan), weightReason(instance)]
         .filter(Boolean)
         .join('; '),
     ]),
@@ -49,6 +49,11 @@ function shareReason(instance: Instance, plan: TrafficPlan<Instance>): string {
   if (excludedBy) return exclusionTexts[excludedBy];
   if (share === 0 && isUsable(instance)) return 'not in use while a remote instance is healthy';
   return share > 0 && !isUsable(instance) ? 'in use because fewer than half are healthy' : '';
+}
+
+function weightReason({ weightOverride }: Instance): string {
+  if (!weightOverride) return '';
+  return `weight set by ${weightOverride.operator || 'an operator'} (its own is ${weightOverride.ownWeight})`;
 }
 
 function metadata(instance: Instance): string {

@@ -80,6 +80,7 @@ export function removeCommand(terminal: Terminal): Command {
       withClient(command, terminal, async ({ client, printResult }) => {
         await client.cluster.removeMember(name);
         printResult({ removed: name }, () => `${name} is removed`);
+        adviseClients(terminal, `remove ${name} from`);
         advise(terminal, `on the host of ${name}:`);
       }),
     );
@@ -101,9 +102,21 @@ Example:
       withClient(command, terminal, async ({ client, printResult }) => {
         const member = await client.cluster.replaceMember(name, { name: successor, ...formatAddresses(options) });
         printResult({ member, replaces: name }, () => `${successor} will replace ${name} once it has caught up`);
+        adviseClients(terminal, `unless ${name} had the same address, put ${member.clientAddress} in its place in`);
         advise(terminal, `once the old ${name} is removed, on its host:`);
       }),
     );
+}
+
+/** Most clients know only the addresses that they were given, and lose the cluster once all of those are gone. */
+function adviseClients(terminal: Terminal, action: string): void {
+  terminal.writeError(
+    escapeControls(`${action} the endpoints of all clients (QUORATE_ENDPOINTS), or in their DNS name:`),
+  );
+  terminal.writeError("  - Python, Go and Java programs, and other systems' clients, do not discover members");
+  terminal.writeError(
+    '  - TypeScript programs and agents do while they run, but need a current address when they restart',
+  );
 }
 
 function advise(terminal: Terminal, heading: string): void {

@@ -17,8 +17,8 @@ export function instancesCommand(terminal: Terminal): Command {
       'after',
       `
 SHARE is the instance's part of the requests from load-balancing consumers, before any zone affinity. REASON says why
-an instance is not usable or has no share. ORIGIN is the region or Kubernetes cluster that it is copied from.
---json also has the leases.
+an instance is not usable or has no share, and who has overridden its weight. ORIGIN is the region or Kubernetes
+cluster that it is copied from. --json also has the leases.
 
 Examples:
   quorate service instances prod/compute
