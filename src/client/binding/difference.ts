@@ -1,6 +1,6 @@
 /** Computes the differences between two values of a binding. */
 
-import { isDeepStrictEqual, types } from 'node:util';
+import { inspect, isDeepStrictEqual, types } from 'node:util';
 import { valueAt } from './document-tree.js';
 
 /** One property that differs between two values of a binding. */
@@ -44,9 +44,11 @@ function compare(before: unknown, after: unknown, path: readonly string[]): Cand
   if (Object.is(before, after)) return [];
   const changed = { kind: 'changed', path, before, after } as const;
   if (!isPlain(before) || !isPlain(after)) {
+    if (isEvidentlyEqual(before, after, 0)) return [];
     // Only some versions of Node.js find two promises equal.
     const arePromises = types.isPromise(before) && types.isPromise(after);
     if (!arePromises && !isDeepStrictEqual(before, after)) return [changed];
+    if (isPlainUrl(before) && isPlainUrl(after)) return [changed];
     return isVisible(before) && isVisible(after) ? [] : [{ ...changed, isHidden: true }];
   }
   const names = [...new Set([...Object.keys(before), ...Object.keys(after)])].sort();
@@ -58,6 +60,62 @@ function compare(before: unknown, after: unknown, path: readonly string[]): Cand
   });
   const mayHideChange = found.length === 0 && (hidesProperties(before) || hidesProperties(after));
   return mayHideChange ? [{ ...changed, isHidden: true }] : found;
+}
+
+/** Deeper values may be cyclic, and are left to the full comparison. */
+const maxQuickDepth = 32;
+const maxListedElements = 32;
+
+/** The common case in one pass: returns true for equal JSON-like data and URLs. False proves nothing. */
+function isEvidentlyEqual(before: unknown, after: unknown, depth: number): boolean {
+  if (Object.is(before, after)) return true;
+  if (typeof before !== 'object' || typeof after !== 'object' || !before || !after) return false;
+  if (depth > maxQuickDepth || types.isProxy(before) || types.isProxy(after)) return false;
+  const prototype: unknown = Object.getPrototypeOf(before);
+  if (prototype !== Object.getPrototypeOf(after)) return false;
+  if (prototype === Array.prototype && Array.isArray(before) && Array.isArray(after)) {
+    if (before.length !== after.length) return false;
+    for (let i = 0; i < before.length; i++) if (!isEvidentlyEqual(before[i], after[i], depth + 1)) return false;
+    return hasOnlyElements(before) && hasOnlyElements(after);
+  }
+  if (isPlain(before) && isPlain(after)) {
+    const [names, others] = [Object.keys(before), Object.keys(after)];
+    for (const name of names)
+      if (!Object.hasOwn(after, name) || !isEvidentlyEqual(before[name], after[name], depth + 1)) return false;
+    return others.length === names.length && countKeys(before) === names.length && countKeys(after) === names.length;
+  }
+  if (isPlainUrl(before) && isPlainUrl(after)) return String(before) === String(after);
+  if (
+    (prototype === Map.prototype || prototype === Set.prototype) &&
+    isBareCollection(before) &&
+    isBareCollection(after)
+  )
+    return isEvidentlyEqual([...before], [...after], depth + 1);
+  return isVisible(before) && isVisible(after) && isDeepStrictEqual(before, after);
+}
+
+/** Faster than `Reflect.ownKeys`. */
+function countKeys(value: object): number {
+  return Object.getOwnPropertyNames(value).length + Object.getOwnPropertySymbols(value).length;
+}
+
+function hasOnlyElements(array: readonly unknown[]): boolean {
+  if (array.length <= maxListedElements) return Reflect.ownKeys(array).length === array.length + 1;
+  // Listing the keys creates a string for every index. Only inspect() can list the other properties alone.
+  const options = { showHidden: true, maxArrayLength: 0, depth: 0, customInspect: false };
+  return inspect(array, options) === inspect(new Array(array.length), options);
+}
+
+function isBareCollection(value: object): value is Iterable<unknown> {
+  return (types.isMap(value) || types.isSet(value)) && countKeys(value) === 0;
+}
+
+/** The text of such a value is all of its state, which is not true of a subclass. */
+function isPlainUrl(value: unknown): boolean {
+  if (!(value instanceof URL || value instanceof URLSearchParams)) return false;
+  const prototype: unknown = Object.getPrototypeOf(value);
+  const isBuiltIn = prototype === URL.prototype || prototype === URLSearchParams.prototype;
+  return isBuiltIn && Object.getOwnPropertyNames(value).length === 0;
 }
 
 function isSameInput(before: unknown, after: unknown): boolean {

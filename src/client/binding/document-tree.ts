@@ -107,12 +107,19 @@ export function configIssue(scope: BindingScope, documents: Documents, issue: Sc
     const cause = document && causeOf(issue.message, valueAt(tree, path), document);
     return { message: cause ? `${issue.message} (${cause})` : issue.message, document: document?.name, path: within };
   };
-  if ('key' in scope) return about(documents.get(scope.key), path);
+  if ('key' in scope) {
+    const document = documents.get(scope.key);
+    return document ? about(document, path) : { message: 'the document does not exist', document: undefined, path };
+  }
   for (let length = path.length; length > 0; length--) {
     const document = documents.get(scope.prefix + path.slice(0, length).join('/'));
     if (document) return about(document, path.slice(length));
   }
-  return about(undefined, path);
+  const name = scopeName(scope) + path.join('/');
+  if (documents.size === 0 && path.length === 0)
+    return { message: `${issue.message} (no document exists under ${name})`, document: undefined, path };
+  if (valueAt(tree, path) !== undefined) return about(undefined, path);
+  return { message: `${issue.message} (the document ${name} does not exist)`, document: undefined, path };
 }
 
 export function valueAt(tree: unknown, path: readonly string[]): unknown {

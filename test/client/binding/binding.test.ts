@@ -455,3 +455,12 @@ describe('the local cache file', () => {
     binding.close();
   });
 });
+
+test.each([
+  [{ key: 'app/db' }, 'prod/app/db: the document does not exist'],
+  ['app', '(the document prod/app/db does not exist)'],
+])('a binding of %j says which document is missing', async (selection, message) => {
+  const binding = client.config.bind('prod', selection, limits);
+  await snapshot(1);
+  await expect(binding.ready()).rejects.toThrow(message);
+});

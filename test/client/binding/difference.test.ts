@@ -1,5 +1,5 @@
 import { BlockList } from 'node:net';
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { differences } from '../../../src/client/binding/difference.js';
 
 class Private {
@@ -60,4 +60,38 @@ test('equal values whose state is visible do not differ, whatever their input', 
     return { input, value: [new Date(1), /a/, Buffer.from('a'), new Map([[1, new Set([1n])]]), { a: null }, cycle] };
   };
   expect(paths(of('a'), of('b'), true)).toEqual([]);
+});
+
+test.each<[string, (url: URL) => unknown]>([
+  ['alone', (url) => url],
+  ['in an array', (url) => [{ url, since: new Date(1) }]],
+  ['in a map', (url) => new Map([['url', url]])],
+  ['its parameters', (url) => url.searchParams],
+])('a URL is compared by its text, wherever its input is: %s', (_, wrap) => {
+  const of = (query: string, port: number) => ({
+    input: { query, port },
+    value: { made: wrap(new URL(`http://a/?${query}`)), port },
+  });
+  expect(paths(of('a', 1), of('a', 2), true)).toEqual(['port']);
+  expect(paths(of('a', 1), of('a', 1), true)).toEqual([]);
+  expect(paths(of('a', 1), of('b', 2), true)).toEqual(['made', 'port']);
+});
+
+test.each<[string, (text: string) => unknown]>([
+  ['a property of an array', (text) => Object.defineProperty([1], 'text', { value: text })],
+  ['a property of a long array', (text) => Object.defineProperty(new Array(100).fill(1), 'text', { value: text })],
+  ['a symbol in an element', (text) => [Object.defineProperty({}, Symbol.for('text'), { value: text })]],
+  ['a property of a URL', (text) => [Object.assign(new URL('http://a'), { text })]],
+])('state beside the visible data is noticed: %s', (_, make) => {
+  const of = (text: string) => ({ input: { list: text }, value: { list: make(text) } });
+  expect(paths(of('a'), of('b'), true)).toEqual(['list']);
+});
+
+test('comparing a long array does not list its indexes, which is slow', () => {
+  const of = () => ({ input: {}, value: { list: Array.from({ length: 1_000 }, (_, index) => index) } });
+  const spies = [vi.spyOn(Reflect, 'ownKeys'), vi.spyOn(Object, 'keys'), vi.spyOn(Object, 'getOwnPropertyNames')];
+  onTestFinished(() => void vi.restoreAllMocks());
+  const found = paths(of(), of(), true);
+  const listed = spies.flatMap(({ mock }) => mock.calls.filter(([value]) => Object(value).length === 1_000));
+  expect([found, listed.length]).toEqual([[], 0]);
 });
