@@ -28,7 +28,7 @@ type Instance struct {
 	Port     int               `json:"port"`
 	Zone     string            `json:"zone,omitempty"`
 	Version  string            `json:"version,omitempty"`
-	Weight   int               `json:"weight,omitempty"` // The default is 100.
+	Weight   int               `json:"weight,omitempty"` // 0 means 100. To stop an instance's traffic, drain it.
 	Metadata map[string]string `json:"metadata,omitempty"`
 }
 

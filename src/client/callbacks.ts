@@ -26,9 +26,9 @@ export function invokeMethod<Name extends string, Args extends unknown[]>(
   owner: { readonly [Key in NoInfer<Name>]?: ((...args: NoInfer<Args>) => unknown) | undefined } | undefined,
   name: Name,
   ...args: Args
-): void {
+): Outcome {
   const method = owner?.[name];
-  if (method) void attempt(log, `the ${name} callback`, method, () => method.apply(owner, args));
+  return method ? attempt(log, `the ${name} callback`, method, () => method.apply(owner, args)) : undefined;
 }
 
 /** Wraps the application's logger, which is called from timers and stream handlers. Its failures are process warnings. */

@@ -1,6 +1,8 @@
 /** Waits that their callers can limit with a signal or a timeout. */
+
 import { setLongTimeout } from '../base/async/timers.js';
 import { QuorateError } from '../base/errors.js';
+import { addAbortListener, removeAbortListener } from './abort-listeners.js';
 import { abortSignal, milliseconds } from './checks.js';
 import { cancelled } from './errors.js';
 
@@ -35,7 +37,7 @@ export class Waiters<Value> {
         (outcome: Outcome): void => {
           this.waiters.delete(waiter);
           timer?.cancel();
-          signal?.removeEventListener('abort', onAbort);
+          removeAbortListener(signal, onAbort);
           settle(outcome);
         };
       const waiter = { resolve: thenLeave(resolve), reject: thenLeave(reject) };
@@ -47,7 +49,7 @@ export class Waiters<Value> {
               () => waiter.reject(new QuorateError('DEADLINE_EXCEEDED', timeoutText(timeoutMs))),
               timeoutMs,
             );
-      signal?.addEventListener('abort', onAbort);
+      addAbortListener(signal, onAbort);
       this.waiters.add(waiter);
     });
   }

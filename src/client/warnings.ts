@@ -79,6 +79,15 @@ export function warnAboutUsage(log: Log, message: string): void {
   warn(log, { code: 'QUORATE_USAGE', message });
 }
 
+/**
+ * Warns about options that are explicitly 0. The API cannot tell that from an omitted value, so it selects the default.
+ * @param options the name, the value and the default of each
+ */
+export function warnAboutZeros(log: Log, ...options: readonly (readonly [string, unknown, string])[]): void {
+  for (const [name, value, byDefault] of options)
+    if (value === 0) warnAboutUsage(log, `${name} is 0, which selects the default of ${byDefault}`);
+}
+
 function textOf({ message, fields: { error, ...others } = {} }: Warning): string {
   const details = Object.entries(others).flatMap(([name, value]) => (value === undefined ? [] : `${name}=${value}`));
   return `${message}${error === undefined ? '' : `: ${error}`}${details.length > 0 ? ` (${details.join(', ')})` : ''}`;

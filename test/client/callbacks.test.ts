@@ -1,8 +1,10 @@
 /** An application's exception is neither swallowed nor turned into a crash. Vitest fails on an unhandled one. */
-import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { getEventListeners } from 'node:events';
+import { setImmediate } from 'node:timers/promises';
+import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { z } from 'zod';
 import { silentLog } from '../../src/base/log.js';
-import type { QuorateClient } from '../../src/client/index.js';
+import { type BulkOptions, type BulkWriter, type QuorateClient, ServicePicker } from '../../src/client/index.js';
 import { DefaultLog, warn } from '../../src/client/warnings.js';
 import { configService, registryService, releaseService } from '../../src/wire/proto/gen/quorate.js';
 import { until } from '../support/until.js';
@@ -48,12 +50,6 @@ function bind(schema: z.ZodType) {
   return binding;
 }
 
-async function write(options: Parameters<QuorateClient['bulk']>[0]): Promise<void> {
-  const bulk = client.bulk({ onRefused() {}, ...options });
-  await bulk.put('k', 'v');
-  expect(await bulk.end()).toMatchObject({ number: 1, refused: 1 });
-}
-
 /** Each case makes the client call the callback, and checks that it carries on. */
 const callbacks: Record<string, (callback: () => void) => Promise<unknown>> = {
   'view.onChange': (callback) => {
@@ -86,8 +82,6 @@ const callbacks: Record<string, (callback: () => void) => Promise<unknown>> = {
     });
     await registration.setStatus('UP');
   },
-  onRefused: (onRefused) => write({ onRefused }),
-  onAcknowledged: (onAcknowledged) => write({ onAcknowledged }),
   onPoll: (onPoll) => client.config.releases.ended({ namespace: 'p', id: 1 }, { onPoll }),
   log: (error) => {
     client = cluster.client({ log: { ...silentLog, error } });
@@ -114,6 +108,88 @@ describe.each(Object.entries(failures))('a callback that %s causes one warning:'
       expect.stringMatching(/^QUORATE_CALLBACK_FAILED .* threw an error: .*of the application/s),
     ]);
   });
+});
+
+describe.each(['onRefused', 'onAcknowledged'])("a bulk writer's %s", (name) => {
+  async function write(callback: () => unknown, options?: BulkOptions): Promise<BulkWriter> {
+    const bulk = client.bulk({ onRefused() {}, [name]: callback, ...options });
+    await bulk.put('k', 'v');
+    return bulk;
+  }
+  const failure = new Error('of the application');
+  const rejectsLate = () => setImmediate().then(() => Promise.reject(failure));
+
+  test.each([failures.throws, failures.rejects, rejectsLate])(
+    'fails the next flush once, without a warning: %#',
+    async (callback) => {
+      const warnings = captureWarnings();
+      const bulk = await write(callback);
+      await expect(bulk.flush()).rejects.toThrow('of the application');
+      expect(await bulk.end()).toMatchObject({ number: 1, refused: 1 });
+      await expect((await write(callback)).end()).rejects.toThrow('of the application');
+      expect(warnings).toEqual([]);
+    },
+  );
+
+  test('causes a warning if the writer is closed without a flush', async () => {
+    const warnings = captureWarnings();
+    const callback = vi.fn(failures.throws);
+    const bulk = await write(callback);
+    await until('it is called', () => callback.mock.calls.length > 0);
+    bulk.close();
+    expect(warnings).toEqual([`QUORATE_CALLBACK_FAILED the ${name} callback threw an error: of the application`]);
+  });
+
+  test('is awaited only until the timeout, or until the writer is aborted', async () => {
+    const controller = new AbortController();
+    const callback = vi.fn(() => new Promise(() => {}));
+    const bulk = await write(callback, { timeoutMs: 3_000, signal: controller.signal });
+    await expect(bulk.flush()).rejects.toThrow('callback has not finished within 3000 ms');
+    const ended = bulk.end();
+    controller.abort();
+    await expect(ended).rejects.toMatchObject({ reason: 'CANCELLED' });
+  });
+
+  test('may flush without waiting for itself', async () => {
+    let inner: unknown;
+    const bulk: BulkWriter = await write(async () => {
+      await setImmediate();
+      inner = await bulk.flush();
+    });
+    expect(await bulk.end()).toEqual(inner);
+  });
+});
+
+test('end() commits what onRefused writes', async () => {
+  const bulk: BulkWriter = client.bulk({
+    async onRefused() {
+      await setImmediate();
+      cluster.member(0).onBulk((_, stream) => stream.respond({ upTo: 2 }));
+      await bulk.put('rejected', 'k');
+    },
+  });
+  await bulk.put('k', 'v');
+  expect(await bulk.end()).toMatchObject({ number: 2, refused: 1 });
+});
+
+test('any number of waits and views can share a signal', async () => {
+  const controller = new AbortController();
+  const { signal } = controller;
+  cluster.member(0).onStream(registryService.watch, () => {});
+  cluster.member(0).onUnary(registryService.getService, () => {});
+  const picker = new ServicePicker(client.registry, { namespace: 'p' });
+  const waits = Array.from({ length: 30 }).flatMap(() => [
+    picker.fetch('s', '/', { signal }),
+    client.registry.getService('p', 's', { signal }),
+    client.registry.view('p', 's', { signal }).ready(),
+  ]);
+  await setImmediate();
+  expect(getEventListeners(signal, 'abort')).toHaveLength(1);
+  controller.abort();
+  for (const outcome of await Promise.allSettled(waits))
+    expect(outcome).toMatchObject({ reason: { reason: 'CANCELLED' } });
+  expect(getEventListeners(signal, 'abort')).toEqual([]);
+  picker.close();
 });
 
 test('a parser that rejects causes a warning', async () => {

@@ -81,6 +81,20 @@ describe("a binding's listener", () => {
     expect(await applied('late/b', '2')).toBe(true);
   });
 
+  test('that is called again after a late failure is blamed only for the version that it then gets', async () => {
+    captureWarnings();
+    const binding = program().config.bind('again', '', z.record(z.string(), z.string()));
+    const calls: { resolve(value: unknown): void; reject(error: Error): void }[] = [];
+    binding.onChange(() => new Promise((resolve, reject) => calls.push({ resolve, reject })));
+    await binding.ready();
+    for (const [key, value] of ['b1', 'a1', 'a2']) expect(await applied(`again/${key}`, `${value}`)).toBe(true);
+    for (const call of [calls[0], calls[2]]) call?.resolve(undefined);
+    calls[1]?.reject(new Error('of version 1'));
+    (await until('it is called again', () => calls[3])).reject(new Error('of version 2'));
+    await until('a is rejected', async () => (await refusal('again/a'))?.endsWith('of version 2'));
+    expect(await refusal('again/b')).toBe('');
+  });
+
   test('that rejects a referenced secret blames that, without quoting it', async () => {
     captureWarnings();
     await operator.config.put('refs/password', 'old');

@@ -1,4 +1,5 @@
 /** Cluster administration: membership, leadership, upgrades, compaction and backups. */
+
 import { type ClusterCondition, severities } from '../../base/conditions/condition.js';
 import { QuorateError } from '../../base/errors.js';
 import { since } from '../../base/levels.js';
@@ -14,6 +15,7 @@ import {
   type TransferLeadershipResponse,
   type UpgradeResponse,
 } from '../../wire/proto/gen/quorate.js';
+import { addAbortListener, removeAbortListener } from '../abort-listeners.js';
 import type { Connection } from '../connection/connection.js';
 import type { RpcResponse } from '../connection/ring.js';
 import { cancelled, failureOf } from '../errors.js';
@@ -237,7 +239,7 @@ export class ClusterClient {
     const stop = { close: () => stream.cancel() };
     const waiting = this.connection.stalls.expectResponse();
     this.connection.adopt(stop);
-    options?.signal?.addEventListener('abort', stop.close);
+    addAbortListener(options?.signal, stop.close);
     try {
       if (options?.signal?.aborted) stream.cancel();
       for await (const { chunk, sha256 } of stream) {
@@ -252,7 +254,7 @@ export class ClusterClient {
       throw isCallFailure(error) ? failureOf(error, endpoint.address).error : error;
     } finally {
       waiting.cancel();
-      options?.signal?.removeEventListener('abort', stop.close);
+      removeAbortListener(options?.signal, stop.close);
       this.connection.release(stop);
       // Ignore the error that canceling the stream emits.
       stream.on('error', () => {});

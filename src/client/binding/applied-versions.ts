@@ -11,9 +11,14 @@ interface Change {
 /** Documents by their full name. */
 type Named = ReadonlyMap<string, ConfigDocument>;
 
+/** The documents and referenced secrets behind one value. */
+export interface Sources {
+  readonly documents: Named;
+  readonly secrets: Named;
+}
+
 export class AppliedVersions {
-  private documents: Named = new Map();
-  private secrets: Named = new Map();
+  private sources: Sources = { documents: new Map(), secrets: new Map() };
   private readonly changes = new Set<Change>();
 
   /** The reasons by document name. A failure lasts until one of the documents of its change has new content. */
@@ -23,17 +28,27 @@ export class AppliedVersions {
     );
   }
 
+  get current(): Sources {
+    return this.sources;
+  }
+
   /** Records the documents and referenced secrets of a new value. Returns the names of those with new content. */
   update(documents: Iterable<ConfigDocument>, secrets: Iterable<ConfigDocument>): string[] {
-    const [before, secretsBefore] = [this.documents, this.secrets];
-    [this.documents, this.secrets] = [byName(documents), byName(secrets)];
-    const changed = new Set([
-      ...changedNames(before, this.documents),
-      // If a secret is added or removed, the change is in the document that references it.
-      ...changedNames(secretsBefore, this.secrets).filter((name) => secretsBefore.has(name) && this.secrets.has(name)),
-    ]);
+    const before = this.sources;
+    this.sources = { documents: byName(documents), secrets: byName(secrets) };
+    const changed = new Set(this.changedSince(before));
     for (const change of this.changes) if (change.names.some((name) => changed.has(name))) this.changes.delete(change);
     return [...changed];
+  }
+
+  /** Returns the names of the documents whose content differs from that behind an earlier value. */
+  changedSince(before: Sources): string[] {
+    const { documents, secrets } = this.sources;
+    return [
+      ...changedNames(before.documents, documents),
+      // If a secret is added or removed, the change is in the document that references it.
+      ...changedNames(before.secrets, secrets).filter((name) => before.secrets.has(name) && secrets.has(name)),
+    ];
   }
 
   /** Follows a listener's promise. Resolves with true if it failed while its documents were still applied. */
@@ -41,7 +56,8 @@ export class AppliedVersions {
     if (names.length === 0) return false;
     const change: Change = { names };
     // Everyone who may read a document sees the reason, and the message may quote a secret.
-    const hasSecrets = this.secrets.size > 0 || [...this.documents.values()].some(({ secret }) => secret);
+    const { documents, secrets } = this.sources;
+    const hasSecrets = secrets.size > 0 || [...documents.values()].some(({ secret }) => secret);
     this.changes.add(change);
     const failure = await outcome;
     if (failure) change.reason = `an onChange listener failed${hasSecrets ? '' : `: ${failure.message}`}`;

@@ -4,8 +4,10 @@ import { QuorateError } from '../../base/errors.js';
 import type { Log } from '../../base/log.js';
 import { errorMessage } from '../../base/thrown.js';
 import type { HeldBack } from '../../wire/proto/gen/quorate.js';
+import { addAbortListener, removeAbortListener } from '../abort-listeners.js';
 import { ageOf, type CacheLabel, mismatchOf, warnAboutCache } from '../cache-label.js';
 import { invoke, isThenable } from '../callbacks.js';
+import { ChangeListeners } from '../change-listeners.js';
 import { integer, invalidArgument, milliseconds, text } from '../checks.js';
 import type { ConfigSource } from '../config/config-watch.js';
 import type { ConfigDocument } from '../config/document.js';
@@ -18,7 +20,7 @@ import { warn } from '../warnings.js';
 import type { ConfigEvent } from '../watch/events.js';
 import type { WatchSource } from '../watch/resumable-watch.js';
 import { staleMsOf, warnAboutStop } from '../watch/stalls.js';
-import { AppliedVersions } from './applied-versions.js';
+import { AppliedVersions, type Sources } from './applied-versions.js';
 import { type Difference, differences, freeze, type Validated } from './difference.js';
 import {
   type BindingScope,
@@ -96,6 +98,18 @@ export interface BindingProblem {
   readonly heldBack: readonly string[];
 }
 
+type ChangeListener<Value> = (change: BindingChange<Value>) => unknown;
+type ProblemListener = (problem: BindingProblem | undefined) => void;
+
+/** A change as it was delivered to a listener. */
+interface Delivery<Value> {
+  readonly change: BindingChange<Value>;
+  readonly validated: Validated<Value>;
+  readonly sources: Sources;
+  /** The documents that are blamed if the listener fails. */
+  readonly names: readonly string[];
+}
+
 /** The maximum number of issues that an error message lists. The rest are only counted. */
 const maxListedIssues = 5;
 
@@ -131,8 +145,14 @@ export class ConfigBinding<Value> {
   private readonly log: Log;
   private readonly file: LocalFile | undefined;
   private readonly fileAfterMs: number;
-  private readonly changeListeners = new Set<(change: BindingChange<Value>) => unknown>();
-  private readonly problemListeners = new Set<(problem: BindingProblem | undefined) => void>();
+  private readonly changeListeners = new ChangeListeners<ChangeListener<Value>, Delivery<Value>>(
+    (listener, delivery) => this.deliver(listener, delivery),
+    (overtaken) => this.correctionOf(overtaken),
+  );
+  private readonly problemListeners = new ChangeListeners<ProblemListener, { problem: BindingProblem | undefined }>(
+    (listener, { problem }) => this.call('an onProblem listener', listener, problem),
+    () => ({ problem: this.currentProblem }),
+  );
   private readonly waiters = new Waiters<Value>();
   private currentProblem: BindingProblem | undefined;
   private failure: QuorateError | undefined;
@@ -159,7 +179,7 @@ export class ConfigBinding<Value> {
       this.closed = true;
       return;
     }
-    signal?.addEventListener('abort', this.onAbort);
+    addAbortListener(signal, this.onAbort);
     void this.start();
   }
 
@@ -226,12 +246,14 @@ export class ConfigBinding<Value> {
    *
    * The listener is not awaited. If it throws or rejects, the client warns and `current` keeps the new value. A rejected
    * promise is also reported to the cluster as a rejection of that version, which stops a canary release.
+   *
+   * If its promise settles after that of a later call, the listener is called again with the current value, and with the
+   * overtaken one as `previous`. A program therefore ends on the newest value.
    * @example
    * settings.onChange(({ current, previous }) => console.log(`${previous.limit} is now ${current.limit}`));
    */
   onChange(listener: (change: BindingChange<Value>) => unknown): () => void {
-    this.changeListeners.add(listener);
-    return () => this.changeListeners.delete(listener);
+    return this.changeListeners.add(listener);
   }
 
   /**
@@ -239,8 +261,7 @@ export class ConfigBinding<Value> {
    * that removes the listener.
    */
   onProblem(listener: (problem: BindingProblem | undefined) => void): () => void {
-    this.problemListeners.add(listener);
-    return () => this.problemListeners.delete(listener);
+    return this.problemListeners.add(listener);
   }
 
   /**
@@ -499,16 +520,31 @@ export class ConfigBinding<Value> {
     this.waiters.resolve(value);
     if (!before) return;
     const change = { current: value, previous: before.value, differences: found, revision: this.latestRevision };
-    for (const listener of this.changeListeners) {
-      const outcome = this.call('an onChange listener', listener, change);
-      if (outcome !== undefined)
-        void this.versions.follow(changed, outcome).then((hasFailed) => hasFailed && this.reportRejections());
-    }
+    this.changeListeners.notify({ change, validated: this.applied, sources: this.versions.current, names: changed });
+  }
+
+  private deliver(listener: ChangeListener<Value>, { change, names }: Delivery<Value>): Promise<unknown> | undefined {
+    const outcome = this.call('an onChange listener', listener, change);
+    if (outcome !== undefined)
+      void this.versions.follow(names, outcome).then((hasFailed) => hasFailed && this.reportRejections());
+    return outcome;
+  }
+
+  /** Returns the change from the values of overtaken calls to the current one, unless they are equal. */
+  private correctionOf(overtaken: readonly Delivery<Value>[]): Delivery<Value> | undefined {
+    const { applied, versions, latestRevision: revision } = this;
+    const last = overtaken.at(-1);
+    if (!applied || !last) return undefined;
+    const all = overtaken.flatMap(({ validated }) => differences(validated, applied, true));
+    const found = [...new Map(all.map((each) => [JSON.stringify(each.path), each])).values()];
+    if (found.length === 0) return undefined;
+    const change = { current: applied.value, previous: last.validated.value, differences: found, revision };
+    const names = overtaken.flatMap(({ sources }) => versions.changedSince(sources));
+    return { change, validated: applied, sources: versions.current, names };
   }
 
   private notifyProblem(): void {
-    for (const listener of this.problemListeners)
-      void this.call('an onProblem listener', listener, this.currentProblem);
+    this.problemListeners.notify({ problem: this.currentProblem });
   }
 
   private call<Event>(name: string, callback: (event: Event) => unknown, event: Event) {
@@ -537,7 +573,7 @@ export class ConfigBinding<Value> {
     this.closed = true;
     this.failure = error;
     this.fallbackTimer?.cancel();
-    this.options.signal?.removeEventListener('abort', this.onAbort);
+    removeAbortListener(this.options.signal, this.onAbort);
     this.source.close();
     this.secrets?.close();
     this.changeListeners.clear();

@@ -6,7 +6,7 @@ import { QuorateError, type Reason, reasons } from '../../base/errors.js';
 import { limits } from '../../base/limits.js';
 import { bulkActions } from '../../wire/proto/bulk-fields.js';
 import type { BulkRefusal as RejectionMessage } from '../../wire/proto/gen/quorate.js';
-import { invokeMethod } from '../callbacks.js';
+import { addAbortListener, removeAbortListener } from '../abort-listeners.js';
 import { abortSignal, type Content, content, milliseconds, numberAtLeast, text, textOrBytes } from '../checks.js';
 import type { DocumentValue } from '../config/config-changes.js';
 import { type DocumentName, parseDocumentName } from '../config/document.js';
@@ -15,6 +15,7 @@ import { cancelled } from '../errors.js';
 import type { CallOptions } from '../options.js';
 import { waitFor } from '../waiters.js';
 import { BulkCall } from './bulk-call.js';
+import { BulkCallbacks } from './bulk-callbacks.js';
 import type {
   BulkConditionOptions,
   BulkFlushed,
@@ -45,7 +46,9 @@ interface Waiter {
 export class BulkWriter implements Closable {
   private readonly packet = new PacketWriter();
   private readonly call: BulkCall;
+  private readonly callbacks: BulkCallbacks;
   private readonly window: number;
+  private readonly timeoutMs: number;
   /** The sequence numbers of the last written operation and the last acknowledged operation. */
   private last = 0;
   private acknowledged = 0;
@@ -67,6 +70,8 @@ export class BulkWriter implements Closable {
     private readonly options: BulkOptions = {},
   ) {
     this.window = numberAtLeast(1, options.window ?? defaultWindow, 'window');
+    this.timeoutMs = milliseconds(options.timeoutMs ?? connection.timeoutMs, 'timeoutMs');
+    this.callbacks = new BulkCallbacks(connection.ring.log);
     this.call = new BulkCall(
       connection,
       {
@@ -74,7 +79,7 @@ export class BulkWriter implements Closable {
         comment: text(options.comment ?? '', 'comment'),
         commit: text(options.commit ?? '', 'commit') || undefined,
       },
-      milliseconds(options.timeoutMs ?? connection.timeoutMs, 'timeoutMs'),
+      this.timeoutMs,
       {
         onAcknowledged: (upTo, revision) => this.onAcknowledged(upTo, revision),
         onRejection: (number, rejection) => this.onRejection(number, rejection),
@@ -84,7 +89,7 @@ export class BulkWriter implements Closable {
     const signal = abortSignal(options.signal);
     if (!connection.adopt(this)) this.broken = cancelled('the client is closed');
     else if (signal?.aborted) this.onAbort();
-    else signal?.addEventListener('abort', this.onAbort);
+    else addAbortListener(signal, this.onAbort);
   }
 
   /** The number of operations written so far, which is also the sequence number of the last one. */
@@ -120,11 +125,14 @@ export class BulkWriter implements Closable {
   }
 
   /**
-   * Waits until all written operations are committed or rejected. The signal ends only this wait.
+   * Waits until all written operations are committed or rejected, and then up to `timeoutMs` for the promises of
+   * `onRefused` and `onAcknowledged`. The signal ends only this wait.
    * @throws QuorateError The first rejection since the last flush, unless `onRefused` is set. If the writer itself has
    * failed, throws that error, and the outcome of unacknowledged operations is unknown.
+   * @throws The first error of `onRefused` or `onAcknowledged` since the last flush.
    */
   async flush(options?: Pick<CallOptions, 'signal'>): Promise<BulkFlushed> {
+    const { isInCallback } = this.callbacks;
     if (this.broken === undefined && this.acknowledged < this.last) {
       const settled = new Promise<void>((resolve) => {
         this.flushing.push({ upTo: this.last, resolve });
@@ -136,13 +144,17 @@ export class BulkWriter implements Closable {
     const { unreportedRejection } = this;
     this.unreportedRejection = undefined;
     if (unreportedRejection !== undefined) throw unreportedRejection;
-    return { number: this.acknowledged, revision: this.revision, refused: this.rejected };
+    const flushed = { number: this.acknowledged, revision: this.revision, refused: this.rejected };
+    if (!isInCallback) await this.callbacks.settled({ signal: options?.signal, timeoutMs: this.timeoutMs });
+    return flushed;
   }
 
   /** Flushes, then closes the writer even if the flush fails. */
   async end(options?: Pick<CallOptions, 'signal'>): Promise<BulkFlushed> {
     try {
-      return await this.flush(options);
+      const flushed = await this.flush(options);
+      // A callback may have written something meanwhile, such as a record of the rejection.
+      return flushed.number < this.last ? await this.flush(options) : flushed;
     } finally {
       this.close();
     }
@@ -235,7 +247,8 @@ export class BulkWriter implements Closable {
   private onAcknowledged(upTo: number, revision: number): void {
     this.acknowledged = upTo;
     this.revision = revision;
-    invokeMethod(this.connection.ring.log, this.options, 'onAcknowledged', { number: upTo, revision });
+    if (this.options.onAcknowledged)
+      this.callbacks.run('onAcknowledged', () => this.options.onAcknowledged?.({ number: upTo, revision }));
     if (this.broken !== undefined) return;
     this.send(this.flushing.length > 0);
     while (this.flushing[0] !== undefined && this.flushing[0].upTo <= upTo) this.flushing.shift()?.resolve();
@@ -253,7 +266,8 @@ export class BulkWriter implements Closable {
       this.unreportedRejection ??= new QuorateError(error.reason, text, { ...metadata, number: String(number) });
       return;
     }
-    invokeMethod(this.connection.ring.log, this.options, 'onRefused', { number, ...this.call.nameOf(number), error });
+    const rejection = { number, ...this.call.nameOf(number), error };
+    this.callbacks.run('onRefused', () => this.options.onRefused?.(rejection));
   }
 
   private takeFailure(): QuorateError | undefined {
@@ -265,9 +279,10 @@ export class BulkWriter implements Closable {
     if (this.broken !== undefined) return;
     this.broken = error;
     this.isEndKnown ||= this.roomWaiter !== undefined;
-    this.options.signal?.removeEventListener('abort', this.onAbort);
+    removeAbortListener(this.options.signal, this.onAbort);
     clearImmediate(this.sendingSoon);
     this.call.close();
+    this.callbacks.abandon(error);
     this.connection.release(this);
     for (const { resolve } of this.flushing.splice(0)) resolve();
     this.roomWaiter?.reject(error);

@@ -16,9 +16,12 @@ export interface BulkOptions {
   readonly comment?: string | undefined;
   /** The Git commit to record in the history of published documents. */
   readonly commit?: string | undefined;
-  /** Called for each rejected operation, in order. Without it, `flush()` throws the first rejection. */
+  /**
+   * Called for each rejected operation, in order. Without it, `flush()` throws the first rejection. If it throws or
+   * rejects, the next `flush()` or `end()` throws that error.
+   */
   readonly onRefused?: ((refusal: BulkRefusal) => void) | undefined;
-  /** Called when all operations up to a sequence number have been committed or rejected. */
+  /** Called when all operations up to a sequence number have been committed or rejected. Fails like `onRefused`. */
   readonly onAcknowledged?: ((acknowledged: BulkAcknowledged) => void) | undefined;
 }
 

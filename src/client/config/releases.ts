@@ -24,6 +24,7 @@ import { invalidArgument, list } from '../checks.js';
 import type { Connection } from '../connection/connection.js';
 import { readMessage } from '../connection/read.js';
 import type { CallOptions, Input, ReadOptions } from '../options.js';
+import { warnAboutZeros } from '../warnings.js';
 import { type MutationOptions, type PublishChange, type PublishOptions, publishRequest } from './config-changes.js';
 
 /** Identifies a release. Any `Release` can be passed as one. */
@@ -193,7 +194,7 @@ export class ReleaseClient {
   ): Promise<Release> {
     for (;;) {
       const found = await this.poll(release, options?.signal);
-      invokeMethod(this.connection.ring.log, options, 'onPoll', found);
+      void invokeMethod(this.connection.ring.log, options, 'onPoll', found);
       if (found.state !== 'RUNNING' && !found.awaitsApproval) return found;
       await pause(pollMs, options?.signal);
     }
@@ -228,7 +229,10 @@ export class ReleaseClient {
   }
 
   private beginRequest(changes: readonly PublishChange[], options: BeginReleaseOptions) {
-    return { ...publishRequest(this.connection, changes, options), rollout: checkedRollout(options) };
+    const request = { ...publishRequest(this.connection, changes, options), rollout: checkedRollout(options) };
+    for (const { forMs } of (options.manual ?? options.byHand) ? [] : (options.steps ?? []))
+      warnAboutZeros(this.connection.ring.log, ["a release step's forMs", forMs, '5 minutes']);
+    return request;
   }
 }
 

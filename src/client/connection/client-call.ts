@@ -5,6 +5,7 @@ import { isDenial, QuorateError } from '../../base/errors.js';
 import { limits } from '../../base/limits.js';
 import type { SentMetadata } from '../../net/grpc/call-headers.js';
 import type { Method } from '../../wire/proto/schema.js';
+import { addAbortListener, removeAbortListener } from '../abort-listeners.js';
 import { anonymousMetadata, type Identity } from '../auth/identity.js';
 import { cancelled, type Failure, failureOf, identityChangedInDoubt, inDoubt, mayHaveBeenApplied } from '../errors.js';
 import type { Backoff } from './backoff.js';
@@ -99,7 +100,7 @@ export class ClientCall<Res extends RpcResponse, Result> implements WaitingCall 
     this.deadline = performance.now() + timeoutMs;
     this.only = only;
     this.writes = writes;
-    signal?.addEventListener('abort', this.onAbort);
+    addAbortListener(signal, this.onAbort);
     this.waiting.add(this);
     this.attempt(only ?? this.ring.preferred);
   }
@@ -327,7 +328,7 @@ export class ClientCall<Res extends RpcResponse, Result> implements WaitingCall 
   private end(): void {
     this.done = true;
     this.waiting.delete(this);
-    this.signal?.removeEventListener('abort', this.onAbort);
+    removeAbortListener(this.signal, this.onAbort);
     this.pause?.cancel();
     for (const attempt of this.attempts) attempt.call?.cancel();
     this.attempts.length = 0;

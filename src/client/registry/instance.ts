@@ -92,7 +92,10 @@ export interface InstanceData extends InstanceRef {
   readonly address: string;
   /** The main port that consumers connect to. */
   readonly port: number;
-  /** The load balancing weight, relative to other instances, from 1 to 10,000. Default: 100. */
+  /**
+   * The load balancing weight, relative to other instances, from 1 to 10,000. Default: 100, which 0 also selects. To stop
+   * an instance's traffic, drain it.
+   */
   readonly weight?: number;
   /** The instance's availability zone, used for zone-aware load balancing. */
   readonly zone?: string;

@@ -3,7 +3,9 @@
 import { Code, QuorateError, type Reason } from '../../base/errors.js';
 import { isValidAddress } from '../../base/registry/host.js';
 import { errorMessage } from '../../base/thrown.js';
+import { addAbortListener, removeAbortListener } from '../abort-listeners.js';
 import { invokeMethod } from '../callbacks.js';
+import { ChangeListeners } from '../change-listeners.js';
 import { milliseconds } from '../checks.js';
 import { Backoff } from '../connection/backoff.js';
 import type { Connection } from '../connection/connection.js';
@@ -110,6 +112,10 @@ export class Registration {
   private closing: Promise<void> | undefined;
   private isReplaced = false;
   private closeFailure: unknown;
+  private readonly stateListeners = new ChangeListeners<RegistrationOptions, RegistrationState>(
+    (options, state) => invokeMethod(this.connection.ring.log, options, 'onStateChange', state),
+    () => this.current,
+  );
 
   /** @internal Created by `registry.register()`. */
   constructor(
@@ -121,6 +127,7 @@ export class Registration {
     private readonly options: RegistrationOptions | undefined,
     private readonly onClosed: () => void,
   ) {
+    if (options) this.stateListeners.add(options);
     this.data = instance;
     this.accepted = instance;
     this.leaseId = granted?.lease ?? '';
@@ -142,7 +149,7 @@ export class Registration {
     try {
       const waitMs = milliseconds(timeoutMs, 'timeoutMs');
       if (signal?.aborted || this.connection.closed) throw cancelled('the registration was canceled', signal);
-      signal?.addEventListener('abort', onAbort);
+      addAbortListener(signal, onAbort);
       this.restoring = this.restore();
       const unavailable = new Promise<boolean>((resolve) => {
         waiting = this.connection.startup.wait(waitMs, () => resolve(false), this.options?.timeoutMs !== undefined);
@@ -155,7 +162,7 @@ export class Registration {
       throw error;
     } finally {
       waiting?.cancel();
-      signal?.removeEventListener('abort', onAbort);
+      removeAbortListener(signal, onAbort);
       this.onStartFailed = undefined;
     }
   }
@@ -341,7 +348,7 @@ export class Registration {
       return;
     }
     this.warn('a registration could not be renewed within its TTL and may have expired', { error: error.message });
-    invokeMethod(this.connection.ring.log, this.options, 'onError', error);
+    void invokeMethod(this.connection.ring.log, this.options, 'onError', error);
     // Leases do not expire in an outage, but they do in a cluster that rejects this client.
     const isOutage = isUnavailable(error) || error.code === Code.UNAVAILABLE;
     if (!isOutage && !this.ending && this.current !== 'lost') this.setState('lost');
@@ -384,7 +391,7 @@ export class Registration {
     this.connection.consumer.onClosed(this);
     this.onClosed();
     this.setState('closed');
-    invokeMethod(this.connection.ring.log, this.options, 'onReplaced');
+    void invokeMethod(this.connection.ring.log, this.options, 'onReplaced');
   }
 
   private async restore(): Promise<void> {
@@ -425,7 +432,7 @@ export class Registration {
           isHandled: reasons.has(reasonOf(error)),
         });
         if (error instanceof Error && !reasons.has(reasonOf(error)))
-          invokeMethod(this.connection.ring.log, this.options, 'onError', error);
+          void invokeMethod(this.connection.ring.log, this.options, 'onError', error);
         reasons.add(reasonOf(error));
         await this.pause(backoff.next());
       }
@@ -465,7 +472,7 @@ export class Registration {
 
   private setState(state: RegistrationState): void {
     this.current = state;
-    invokeMethod(this.connection.ring.log, this.options, 'onStateChange', state);
+    this.stateListeners.notify(state);
   }
 }
 

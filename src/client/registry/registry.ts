@@ -49,6 +49,7 @@ import {
 } from './service.js';
 import { type ServiceSubscribers, subscribersOf } from './service-subscribers.js';
 import { subscriberPrefix } from './subscriber-prefix.js';
+import { warnAboutInstance, warnAboutSettings } from './zeros.js';
 
 /** Options for `registry.grant`. */
 export interface GrantOptions extends CallOptions {
@@ -209,6 +210,7 @@ export class RegistryClient {
       shared: options?.shared,
       requestId: this.connection.nextRequestId(),
     };
+    warnAboutInstance(this.connection.ring.log, instance);
     return this.connection.unary(procedures.register, request, options);
   }
 
@@ -296,6 +298,7 @@ export class RegistryClient {
       comment: options?.comment,
       requestId: this.connection.nextRequestId(),
     };
+    warnAboutSettings(this.connection.ring.log, settings);
     return this.connection.unary(procedures.putService, request, options);
   }
 

@@ -1,7 +1,10 @@
 /** A map that a watch keeps up to date, for callers that need the current state instead of events. */
+
 import type { QuorateError } from '../../base/errors.js';
 import type { Log } from '../../base/log.js';
+import { addAbortListener, removeAbortListener } from '../abort-listeners.js';
 import { invoke } from '../callbacks.js';
+import { ChangeListeners } from '../change-listeners.js';
 import { cancelled } from '../errors.js';
 import { defaultTuning } from '../options.js';
 import { type ReadyOptions, throwIfAborted, Waiters } from '../waiters.js';
@@ -43,7 +46,10 @@ export interface ViewOptions {
  */
 export class LiveView<Item extends { readonly revision: number }, Changes extends ChangesEvent = ChangesEvent> {
   private readonly items = new Map<string, Item>();
-  private readonly listeners = new Set<(change: ViewChange<Item>) => void>();
+  private readonly listeners = new ChangeListeners<(change: ViewChange<Item>) => void, ViewChange<Item>>(
+    (listener, change) => invoke(this.log, 'a view listener', listener, change),
+    (overtaken) => this.currentStateOf(overtaken),
+  );
   private readonly waiters = new Waiters<void>();
   private state: 'loading' | 'live' | 'closed' = 'loading';
   private latestRevision = 0;
@@ -67,7 +73,7 @@ export class LiveView<Item extends { readonly revision: number }, Changes extend
       this.state = 'closed';
       return;
     }
-    signal?.addEventListener('abort', this.onAbort);
+    addAbortListener(signal, this.onAbort);
     source.start(
       {
         onEvent: (event) => this.onEvent(event),
@@ -135,11 +141,11 @@ export class LiveView<Item extends { readonly revision: number }, Changes extend
 
   /**
    * Calls the listener after every change of `current`. Returns a function that removes the listener. The listener is not
-   * awaited, and the client warns if it throws or rejects.
+   * awaited, and the client warns if it throws or rejects. If its promise settles after that of a later call, it is called
+   * again with the current state of the same items, so it must tolerate a repeated update or removal.
    */
   onChange(listener: (change: ViewChange<Item>) => void): () => void {
-    this.listeners.add(listener);
-    return () => this.listeners.delete(listener);
+    return this.listeners.add(listener);
   }
 
   /** Stops watching. `current` keeps its last state. */
@@ -199,15 +205,24 @@ export class LiveView<Item extends { readonly revision: number }, Changes extend
 
   private notify(revision: number, updated: readonly Item[], removed: readonly Item[]): void {
     if (updated.length === 0 && removed.length === 0) return;
-    for (const listener of this.listeners)
-      void invoke(this.log, 'a view listener', listener, { revision, updated, removed });
+    this.listeners.notify({ revision, updated, removed });
+  }
+
+  private currentStateOf(changes: readonly ViewChange<Item>[]): ViewChange<Item> {
+    const items = changes.flatMap(({ updated, removed }) => [...updated, ...removed]);
+    const delivered = [...new Map(items.map((item) => [this.model.keyOf(item), item]))];
+    return {
+      revision: this.latestRevision,
+      updated: delivered.flatMap(([key]) => this.items.get(key) ?? []),
+      removed: delivered.flatMap(([key, item]) => (this.items.has(key) ? [] : [item])),
+    };
   }
 
   private end(error: QuorateError | undefined): void {
     if (this.state === 'closed') return;
     this.state = 'closed';
     this.failure = error;
-    this.signal?.removeEventListener('abort', this.onAbort);
+    removeAbortListener(this.signal, this.onAbort);
     this.source.close();
     this.listeners.clear();
     if (error) warnAboutStop(this.log, 'a view', error, !this.waiters.isEmpty);

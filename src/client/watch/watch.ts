@@ -1,5 +1,7 @@
 /** A watch as an async iterable with a bounded queue. */
+
 import { isDenial, type QuorateError } from '../../base/errors.js';
+import { addAbortListener, removeAbortListener } from '../abort-listeners.js';
 import { integer } from '../checks.js';
 import type { Closable } from '../connection/connection.js';
 import type { WatchOptions } from './events.js';
@@ -94,7 +96,7 @@ export class Watch<Event extends { readonly kind: string; readonly revision: num
       this.state = 'ended';
       return;
     }
-    signal?.addEventListener('abort', this.onAbort);
+    addAbortListener(signal, this.onAbort);
     this.state = 'running';
     const sink: WatchSink<Event> = {
       onEvent: (event) => this.onEvent(event),
@@ -127,7 +129,7 @@ export class Watch<Event extends { readonly kind: string; readonly revision: num
     if (this.state === 'ended') return;
     const started = this.state !== 'new';
     this.state = 'ended';
-    this.options.signal?.removeEventListener('abort', this.onAbort);
+    removeAbortListener(this.options.signal, this.onAbort);
     if (started) this.source.close();
     const first = error && this.waiters.shift();
     if (first) first.reject(error);

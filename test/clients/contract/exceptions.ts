@@ -17,6 +17,7 @@ export const exceptions = {
   'Synchronous listeners': ['TypeScript'],
   'Cannot see handlers return': ['TypeScript'],
   'Explicit zone': ['Go'],
+  'Zero is unset': ['Go'],
   'Cannot see disconnects': ['Java', 'Python (hidden socket)'],
 } as const satisfies Record<string, readonly Subject[]>;
 

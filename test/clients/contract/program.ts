@@ -16,6 +16,8 @@ export interface ClientOptions {
   readonly service?: string;
   /** The instance's ID. It also gets the weight 7, and the metadata `tier=gold`. */
   readonly id?: string;
+  /** With `id`, replaces the weight 7. */
+  readonly weight?: number;
   readonly endpoints?: readonly string[];
   readonly token?: string;
   readonly cacheDir?: string;
@@ -42,6 +44,8 @@ export interface Commands {
   resume(): void;
   /** Returns the document's value at each call of the listener. */
   heard(): string[];
+  /** Returns the listener's argument at the end of each call that did not fail. */
+  finished(): string[];
   /** Follows a service without waiting for its instances. Until the next `follow`, its picks reuse that handle. */
   follow(service: Named): void;
   /** Returns instance IDs. */

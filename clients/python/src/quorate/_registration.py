@@ -59,6 +59,11 @@ class Registration:
                 self._name,
                 instance.address,
             )
+        if instance.weight == 0 and not lease:
+            log.warning(
+                "%s: the weight is 0, which selects the default of 100; to stop an instance's traffic, drain it",
+                self._name,
+            )
         self._task = Task("registration", self._run)
 
     def abandon(self) -> None:

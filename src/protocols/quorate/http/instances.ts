@@ -31,9 +31,10 @@ const defaultTtlMs = 10_000;
 const maxEvents = 20;
 const drainWaitMs = 500;
 
-export function instanceRoutes({ replica }: Calls, index: ServiceIndex) {
+export function instanceRoutes({ replica, log }: Calls, index: ServiceIndex) {
   const probes = new PeerQuerier(replica, 'probes');
   const batcher = new KeepAliveBatcher(replica);
+  let hasWarnedAboutWeight = false;
   return {
     'GET /services/{namespace}/{service}/instances/{id}': json((input, call) => {
       checkInstanceName(input);
@@ -46,6 +47,13 @@ export function instanceRoutes({ replica }: Calls, index: ServiceIndex) {
       ({ status, checks, lease, ttlMs, shared = true, requestId, ...fields }) => {
         if (lease !== undefined && ttlMs !== undefined)
           throw invalidField('ttlMs', 'must not be set together with lease, which keeps its TTL');
+        if (fields.weight === 0 && !hasWarnedAboutWeight) {
+          hasWarnedAboutWeight = true;
+          log.warn(
+            { service: `${fields.namespace}/${fields.service}`.slice(0, 257) },
+            "a registration has the weight 0, which selects the default of 100; to stop an instance's traffic, drain it",
+          );
+        }
         const instance = { ...fields, status: statusOfName(status), checks: checks?.map(checkMessage) };
         return { instance, lease, ttlMs: ttlMs ?? defaultTtlMs, shared, requestId };
       },

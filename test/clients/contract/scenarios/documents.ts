@@ -136,4 +136,20 @@ export const documents: readonly Scenario[] = [
       assert.deepEqual(await program.run('heard'), ['slow', 'two']);
     },
   },
+  {
+    name: 'a listener ends on the newest value, although an older one takes longer',
+    covers: ['the last call to finish has the newest value'],
+    after: { libraries: '0.9.0' },
+    async run(s) {
+      const program = await s.watching();
+      await program.run('listen', { name: s.document });
+      await s.put('slow');
+      await expectSoon(async () => assert.deepEqual(await program.run('heard'), ['slow']));
+      await s.put('two');
+      // This gives a library that does not wait for its listener the time to deliver the new value first.
+      await throughout(1_000, async () => assert.ok(!(await program.run('finished')).includes('slow'), 'it waits'));
+      await program.run('resume');
+      await expectSoon(async () => assert.deepEqual((await program.run('finished')).slice(-2), ['slow', 'two']));
+    },
+  },
 ];

@@ -46,6 +46,18 @@ export const registration: readonly Scenario[] = [
     },
   },
   {
+    name: 'warns about the weight 0, which is the default weight',
+    covers: ['The weight is 0'],
+    except: ['Zero is unset'],
+    after: { libraries: '0.9.0' },
+    async run(s) {
+      const program = await s.start({ service: s.web, id: 'mine', weight: 0 });
+      await program.run('register');
+      await program.untilLogged(/WARN.*weight is 0.*drain/);
+      assert.equal((await s.untilRegistered(program)).weight, 100);
+    },
+  },
+  {
     name: 'registers in the background if no member responds',
     covers: ['retries in the background'],
     async run(s) {

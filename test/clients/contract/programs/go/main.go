@@ -37,6 +37,7 @@ var (
 	unlisten   func()
 	heardMu    sync.Mutex
 	heard      = []string{}
+	finished   = []string{}
 )
 
 func main() {
@@ -103,6 +104,10 @@ func run(c command) (result any, err error) {
 		heardMu.Lock()
 		defer heardMu.Unlock()
 		result = heard
+	case "finished":
+		heardMu.Lock()
+		defer heardMu.Unlock()
+		result = finished
 	case "resume":
 		close(resumed)
 	case "follow":
@@ -143,6 +148,9 @@ func listen(document *quorate.Document[string]) {
 		} else if value == "slow" {
 			<-resumed
 		}
+		heardMu.Lock()
+		defer heardMu.Unlock()
+		finished = append(finished, value)
 		return nil
 	})
 }

@@ -24,10 +24,11 @@ import java.util.concurrent.CountDownLatch;
 public final class Program {
   record Command(String command, String service, String id, List<String> endpoints, String token, String cacheDir,
       String name, String file, String path, String server, String how, int times, int calls, int errors, int graceMs,
-      int timeoutMs) {}
+      int timeoutMs, Integer weight) {}
 
   private final Map<String, Document<String>> documents = new HashMap<>();
   private final List<String> heard = new CopyOnWriteArrayList<>();
+  private final List<String> finished = new CopyOnWriteArrayList<>();
   private final CountDownLatch resumed = new CountDownLatch(1);
   private Instance me;
   private Client client;
@@ -68,6 +69,7 @@ public final class Program {
       }
       case "value" -> documents.get(c.name).value();
       case "heard" -> heard;
+      case "finished" -> finished;
       case "pick" -> {
         var ids = new ArrayList<String>();
         var service = held.containsKey(c.name) ? held.get(c.name) : client.service(c.name);
@@ -110,7 +112,10 @@ public final class Program {
   private void connect(Command c) throws IOException {
     me = c.service == null ? null : Instance.fromEnv(c.service);
     held = Map.of();
-    if (c.id != null) me = new Instance(me.service(), c.id, me.address(), me.port(), "", "", 7, Map.of("tier", "gold"));
+    if (c.id != null) {
+      int weight = c.weight == null ? 7 : c.weight;
+      me = new Instance(me.service(), c.id, me.address(), me.port(), "", "", weight, Map.of("tier", "gold"));
+    }
     var builder = Client.builder().instance(me);
     if (c.endpoints != null) builder.endpoints(c.endpoints);
     if (c.token != null) builder.token(c.token);
@@ -124,6 +129,7 @@ public final class Program {
       heard.add(document.value());
       if (value.equals("unusable")) throw new IllegalStateException("the listener failed");
       if (value.equals("slow")) resumed.await();
+      finished.add(value);
     });
   }
 

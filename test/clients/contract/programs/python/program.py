@@ -114,11 +114,12 @@ def in_background(target):
 class Program:
     def __init__(self):
         self.documents, self.values, self.resumed = {}, [], threading.Event()
+        self.finished_values = []
 
-    def connect(self, service="", id="", endpoints=None, token="", cacheDir="", graceMs=0):
+    def connect(self, service="", id="", weight=7, endpoints=None, token="", cacheDir="", graceMs=0):
         self.me = me = quorate.Instance.from_env(service) if service else None
         if id:
-            self.me = quorate.Instance(me.service, me.address, me.port, id, weight=7, metadata={"tier": "gold"})
+            self.me = quorate.Instance(me.service, me.address, me.port, id, weight=weight, metadata={"tier": "gold"})
         self.grace = {"grace": graceMs / 1000} if graceMs else {}
         self.client = quorate.Client(self.me, endpoints=endpoints, token=token, cache_dir=cacheDir)
         self.held = {}
@@ -143,11 +144,15 @@ class Program:
                 raise RuntimeError("the listener failed")
             if value == "slow":
                 self.resumed.wait()
+            self.finished_values.append(value)
 
         self.unlisten = self.documents[name].on_change(listener)
 
     def heard(self):
         return self.values
+
+    def finished(self):
+        return self.finished_values
 
     def resume(self):
         self.resumed.set()

@@ -35,6 +35,8 @@ let registration: Registration | undefined;
 let unlisten: (() => void) | undefined;
 const bindings = new Map<string, ConfigBinding<unknown>>();
 const heard: string[] = [];
+const finished: unknown[] = [];
+let resume: (() => void) | undefined;
 
 const split = (name: string) => name.split('/') as [namespace: string, name: string];
 const currentOf = (name: string) => String(bindings.get(name)?.current);
@@ -64,10 +66,10 @@ async function handle(request: IncomingMessage, response: ServerResponse): Promi
 
 type Handlers = { [Name in keyof Commands]: (...input: Parameters<Commands[Name]>) => unknown };
 
-const commands: Omit<Handlers, 'resume'> = {
-  connect({ service: name = '/', id, endpoints, token, cacheDir }) {
+const commands: Handlers = {
+  connect({ service: name = '/', id, weight = 7, endpoints, token, cacheDir }) {
     const [[namespace, service], port] = [split(name), Number(env.PORT)];
-    const details = id ? { id, weight: 7, metadata: { tier: 'gold' } } : { id: `127.0.0.1-${port}` };
+    const details = id ? { id, weight, metadata: { tier: 'gold' } } : { id: `127.0.0.1-${port}` };
     me = { namespace, service, address: env.QUORATE_ADDRESS ?? '127.0.0.1', port, ...details };
     [picker, registration] = [undefined, undefined];
     // Up to 0.5.0, the client does not read QUORATE_ENDPOINTS.
@@ -88,8 +90,14 @@ const commands: Omit<Handlers, 'resume'> = {
     unlisten = bindings.get(name)?.onChange(({ current }) => {
       heard.push(currentOf(name));
       if (current === 'unusable') throw new Error('the listener failed');
+      if (current !== 'slow') return finished.push(current);
+      return new Promise<void>((resolve) => {
+        resume = resolve;
+      }).then(() => finished.push(current));
     });
   },
+  resume: () => resume?.(),
+  finished: () => finished,
   unlisten: () => unlisten?.(),
   heard: () => heard,
   follow({ name }) {

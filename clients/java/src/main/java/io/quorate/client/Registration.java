@@ -64,6 +64,10 @@ final class Registration {
       LOG.log(Level.WARNING, name + ": the address \"" + instance.address() + "\" is not a host name or an IP address, "
           + "so consumers may fail to connect; register only the host, without a scheme, port or path");
     }
+    if (instance.weight() == 0) {
+      LOG.log(Level.WARNING, name + ": the weight is 0, which selects the default of 100; "
+          + "to stop an instance's traffic, drain it");
+    }
     thread = Retries.start("registration", this::run);
   }
 
