@@ -50,6 +50,7 @@ it('a follower that cannot dial reports its age, sends its readers away, and is 
   const get = (url: string) => fetch(`http://${cluster.member(victim).client}${url}`);
   const index = (await get('/v1/health/service/web')).headers.get('x-consul-index');
   const blocked = get(`/v1/health/service/web?index=${index}&wait=10m`);
+  const bounded = get(`/v1/health/service/web?index=${index}&wait=10m&max_stale=1s`);
 
   for (const link of links.get(victim) ?? []) link.close();
   // The leader sends no more once this many appends are unacknowledged.
@@ -58,13 +59,13 @@ it('a follower that cannot dial reports its age, sends its readers away, and is 
   await until('the view that can move has the change', () => mobile?.current.size === 1);
   await until('DNS has the change', async () => (await resolve()).length === 1);
   await until('the view that cannot move knows its age', () => (pinned?.staleMs ?? 0) > 0);
-  expect((await get('/v1/health/service/web?max_stale=1s')).status).toBe(500);
   const stale = await blocked;
   expect(Number(stale.headers.get('x-consul-lastcontact'))).toBeGreaterThan(2_000);
   expect([stale.headers.get('x-consul-knownleader'), (await get('/readyz')).status]).toEqual(['false', 503]);
   await until('status names it', async () =>
     (await quorate(cluster, 'status')).output.includes(`${victim} cannot connect to`),
   );
+  expect((await bounded).status).toBe(500);
   expect(await quorate(cluster, 'doctor')).toMatchObject({ code: 4, output: expect.stringContaining('alarm link') });
 
   await writeFile(detours(cluster.directory, victim), '{}');

@@ -5,6 +5,7 @@
  */
 
 import type { Revision } from '../../../base/ids.js';
+import { limits } from '../../../base/limits.js';
 import type { StateMachine } from '../../../core/machine/state-machine.js';
 import { forkRevision, isAbandonedRevision } from '../../../core/model/era.js';
 import { Permissions } from '../../../core/model/permissions.js';
@@ -171,9 +172,15 @@ class BlockingQuery extends LongPoll implements Requester, QueryWaiter {
     this.call.freshness.cutOffListeners.delete(this.onCutOff);
   }
 
+  /** True if this member has been cut off for longer than an election takes, and another one may be fresh. */
+  private get waitsInVain(): boolean {
+    const { freshness } = this.call;
+    return freshness.isCutOff && freshness.staleMs > limits.replicaLagMs && !freshness.isQuorumLost;
+  }
+
   /** The change would never come, so the client learns now how old its result is, or that it must ask another member. */
   private readonly onCutOff = (): void => {
-    if (!this.call.freshness.isLeftBehind) return;
+    if (!this.waitsInVain) return;
     this.cancel();
     this.end = 0;
     this.run();
@@ -206,7 +213,7 @@ class BlockingQuery extends LongPoll implements Requester, QueryWaiter {
     this.seen = response.fingerprint;
     this.request.responses.watches.add(this, revision);
     // Later queries wait as usual, or a client without another member would spin.
-    if (!call.freshness.isLeftBehind) call.freshness.cutOffListeners.add(this.onCutOff);
+    if (!this.waitsInVain) call.freshness.cutOffListeners.add(this.onCutOff);
     this.wait(this.end - performance.now());
   }
 
