@@ -20,6 +20,7 @@ export function statusOf(raft: RaftStatus, machine: StateMachine, leaderLag: Lea
     firstIndex,
     leaderContactAgeMs: Math.max(leaderSilenceTicks * tickMs, leaderLag.disconnectedMs),
     lag: leaderLag.lag,
+    outdatedMs: leaderLag.outdatedMs,
     clusterClock: machine.clock,
     recovering,
     level: machine.level,

@@ -68,11 +68,9 @@ type MemberAction =
 
 /** The state of a member that hears from the leader, but does not keep up with it (monitor/leader-lag.ts). */
 export interface Lag {
-  /** The time since the member was last known to be up to date. Undefined if it has not been since it started. */
-  readonly ageMs: number | undefined;
   /** True if it cannot send to the leader. */
   readonly isDisconnected: boolean;
-  /** True if the leader has applied entries that it has not. */
+  /** True if a peer has applied entries that it has not. */
   readonly missesCommits: boolean;
 }
 
@@ -88,6 +86,11 @@ export interface ReplicaStatus {
   /** The time since the last contact with a leader. Once this member cannot send to it, heartbeats do not count. */
   readonly leaderContactAgeMs: number;
   readonly lag?: Lag | undefined;
+  /**
+   * The time since this member last had everything that the leader had. Undefined if it is not known to miss anything,
+   * or has not been up to date since it started.
+   */
+  readonly outdatedMs?: number | undefined;
   readonly clusterClock: ClusterTime;
   readonly recovering: boolean;
   /** The cluster's feature level at this member's applied index (base/levels.ts). */

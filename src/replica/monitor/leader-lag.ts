@@ -1,6 +1,6 @@
 /**
  * Detects that this member hears from the leader but does not keep up with it. A heartbeat shows only that the leader is
- * alive, so the evidence is the applied index in the leader's reports. Read barriers would not do, because they also
+ * alive, so the evidence is the applied index in the peers' reports. Read barriers would not do, because they also
  * fail on members that miss nothing, such as after an election with slow disks.
  */
 import type { MemberId } from '../../base/ids.js';
@@ -13,7 +13,7 @@ import type { Lag } from '../types.js';
 /** A voter gives up on a silent leader by this time. A learner never campaigns, so Raft would name its leader forever. */
 const silentElections = 2;
 /** Bounds `unapplied`. More reports only make the age of a member that catches up less exact. */
-const maxUnapplied = 64;
+const maxUnapplied = 256;
 
 interface Parts {
   readonly consensus: Pick<Consensus, 'raft'>;
@@ -23,7 +23,8 @@ interface Parts {
 
 interface Position {
   index: number;
-  reportedAt: number;
+  /** Set if the leader reported it. Another peer may be behind itself. */
+  reportedAt: number | undefined;
   /** By the tick clock. */
   readonly knownSince: number;
 }
@@ -32,7 +33,7 @@ export class LeaderLag {
   private readonly electionMs: number;
   /** Advances with ticks, so that a pause of this process is no lag. */
   private clock = 0;
-  /** The positions that the current leader has reported and this member has not applied, oldest first. */
+  /** The positions that peers have reported and this member has not applied, oldest first. */
   private unapplied: Position[] = [];
   /** The applied state includes everything that the leader had applied at this time. */
   private syncedAt: number | undefined;
@@ -52,11 +53,14 @@ export class LeaderLag {
 
   /** Undefined while this member keeps up, or hears from no leader. */
   get lag(): Lag | undefined {
-    const { syncedAt } = this;
     const isDisconnected = this.disconnectedMs > 0;
-    if (!isDisconnected && !this.isTrailing) return undefined;
-    const ageMs = syncedAt === undefined ? undefined : this.options.scheduler.now() - syncedAt;
-    return { ageMs, isDisconnected, missesCommits: this.unapplied.length > 0 };
+    return isDisconnected || this.isTrailing ? { isDisconnected, missesCommits: this.unapplied.length > 0 } : undefined;
+  }
+
+  /** See ReplicaStatus.outdatedMs. */
+  get outdatedMs(): number | undefined {
+    const isOutdated = this.unapplied.length > 0 || this.disconnectedMs > 0;
+    return isOutdated && this.syncedAt !== undefined ? this.options.scheduler.now() - this.syncedAt : undefined;
   }
 
   /** How long this member has been unable to send to the leader that it hears. 0 during an ordinary reconnect. */
@@ -73,8 +77,9 @@ export class LeaderLag {
   }
 
   onReport(from: MemberId, appliedIndex: number): void {
-    if (from !== this.heardLeader) return;
-    const reportedAt = this.options.scheduler.now();
+    const isLeader = from === this.heardLeader;
+    if (!isLeader && appliedIndex <= (this.unapplied.at(-1)?.index ?? this.applied)) return;
+    const reportedAt = isLeader ? this.options.scheduler.now() : undefined;
     const last = this.unapplied[maxUnapplied - 1];
     if (last) Object.assign(last, { index: appliedIndex, reportedAt });
     else this.unapplied.push({ index: appliedIndex, reportedAt, knownSince: this.clock });
@@ -86,10 +91,12 @@ export class LeaderLag {
     const { role, leader, leaderSilenceTicks } = consensus.raft.status();
     const heardLeader = this.isSilent(leaderSilenceTicks) ? undefined : leader;
     this.clock += this.options.tickMs;
-    if (heardLeader !== this.heardLeader) this.unapplied = [];
     this.heardLeader = heardLeader;
     if (heardLeader !== undefined) this.unreachedMs = reaches(heardLeader) ? 0 : this.unreachedMs + this.options.tickMs;
-    if (role === 'leader') this.syncedAt = this.options.scheduler.now();
+    if (role === 'leader') {
+      this.unapplied = [];
+      this.syncedAt = this.options.scheduler.now();
+    }
     if (appliedIndex() !== this.applied) this.progressedAt = this.clock;
     this.applied = appliedIndex();
     this.dropApplied();
@@ -102,15 +109,15 @@ export class LeaderLag {
 
   private dropApplied(): void {
     const applied = this.parts.appliedIndex();
-    const reached = this.unapplied.splice(0, this.unapplied.findLastIndex(({ index }) => index <= applied) + 1).at(-1);
+    const reached = this.unapplied.splice(0, this.unapplied.findLastIndex(({ index }) => index <= applied) + 1);
     // A member that cannot send is about to miss commits, and its clients must leave even while the cluster is idle.
-    if (reached && this.unreachedMs === 0) this.syncedAt = reached.reportedAt;
+    if (this.unreachedMs === 0) for (const { reportedAt } of reached) this.syncedAt = reportedAt ?? this.syncedAt;
   }
 
   /** A member that makes progress, as in a bulk import, gets twice the time. It recovers only well within the limit. */
   private trails(): boolean {
     const [oldest] = this.unapplied;
-    if (!oldest) return false;
+    if (!oldest || this.heardLeader === undefined) return false;
     const behindMs = this.clock - oldest.knownSince;
     // The leader sends more only once earlier entries are on this member's disk.
     const diskMs = this.parts.consensus.raft.pace().patience * this.options.tickMs;

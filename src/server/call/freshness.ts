@@ -84,7 +84,7 @@ export class Freshness {
     // Raft counts ticks, so it does not notice that the process was suspended.
     if (now - this.checkedAt > limitMs) replica.staleSinceMs ??= this.contactAt;
     this.checkedAt = now;
-    const { role, leader, leaderContactAgeMs, lag } = replica.status();
+    const { role, leader, leaderContactAgeMs, lag, outdatedMs } = replica.status();
     if (leader !== undefined) this.contactAt = now - leaderContactAgeMs;
     // A leader steps down an election timeout after it last heard from a quorum.
     else if (this.wasLeader) this.contactAt -= this.options.electionMs;
@@ -95,8 +95,9 @@ export class Freshness {
     // A member that is still catching up after its start has nothing worth serving.
     this.hasLostContact ||= lag !== undefined && this.hasBeenFresh;
     this.isLeftBehind = lag?.isDisconnected === true && lag.missesCommits;
-    if (lag?.ageMs !== undefined) replica.staleSinceMs = now - lag.ageMs;
-    if (this.hasLostContact) replica.staleSinceMs ??= this.contactAt;
+    if (lag && outdatedMs !== undefined) replica.staleSinceMs = now - outdatedMs;
+    // The last heartbeats may have brought no data.
+    if (this.hasLostContact) replica.staleSinceMs ??= Math.min(this.contactAt, now - (outdatedMs ?? 0));
     // A slow member completes barriers too, but long after they have proved anything.
     if (lag) this.cancelConfirmation();
     else if (replica.staleSinceMs !== undefined && !this.confirmation) this.confirm();
