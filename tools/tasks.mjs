@@ -172,6 +172,14 @@ const tasks = {
       { needs: ['root', 'iproute2', 'go', 'java', 'python', 'envoy'], reads: ['src/protocols', 'clients'] },
       ts('test/drills/outage/main.ts'),
     ],
+    'lasting-faults': [
+      'Readers, writes, leases and `doctor` while a member cannot dial out, cannot be dialed, is frozen or has moved, and without a quorum; --events NAMES, --without NAMES, --leader, --release VERSION (6 min; needs root, nftables, Python, Go, Java 17 and Maven)',
+      {
+        needs: ['root', 'iproute2', 'nftables', 'go', 'java', 'python'],
+        reads: ['clients', 'examples/plain-grpc', ...adapters('consul', 'dns')],
+      },
+      ts('test/drills/lasting-faults/main.ts'),
+    ],
     regions: [
       'Every consumer of the discovery drill in two regions, through full and partial failovers, an evacuation, a lost sync, a bad commit, killed replicas and leaders and a cut link; --events NAMES, --without NAMES (about 12 min; needs two idle cores, root, Envoy, Python, Go, Java 17 and Maven)',
       {

@@ -43,10 +43,29 @@ export class Hosts {
   }
 
   add(address: string): void {
+    this.addresses.push(address);
+    this.boot(address);
+  }
+
+  /**
+   * Resets a host: it forgets its connections without telling their peers, and loses its packet filters.
+   * @param killPrograms runs while the host is unplugged
+   */
+  async reset(address: string, killPrograms: () => Promise<unknown>): Promise<void> {
+    ip('-n', this.network, 'link', 'del', this.portOf(address));
+    await killPrograms();
+    ip('netns', 'del', this.nameOf(address));
+    this.boot(address);
+  }
+
+  private portOf(address: string): string {
+    return `port${this.addresses.indexOf(address) + 1}`;
+  }
+
+  private boot(address: string): void {
     const name = this.nameOf(address);
-    const port = `port${this.addresses.push(address)}`;
     ip('netns', 'add', name);
-    this.plug(port, name, address, ['-n', name]);
+    this.plug(this.portOf(address), name, address, ['-n', name]);
     ip('-n', name, 'neighbour', 'add', nowhere.address, 'lladdr', nowhere.hardware, 'dev', 'eth0');
     ip('-n', name, 'route', 'add', 'default', 'via', nowhere.address, 'dev', 'eth0', 'onlink', 'table', nowhere.table);
   }
@@ -63,7 +82,9 @@ export class Hosts {
     ip('-n', this.network, 'link', 'add', port, 'type', 'veth', 'peer', 'name', 'eth0', 'netns', namespace);
     ip('-n', this.network, 'link', 'set', port, 'master', 'switch', 'up');
     ip(...there, 'link', 'set', 'lo', 'up');
-    ip(...there, 'link', 'set', 'eth0', 'up');
+    // The other hosts' ARP caches stay valid across a reset.
+    const hardware = ['02:01', ...address.split('.').map((part) => Number(part).toString(16).padStart(2, '0'))];
+    ip(...there, 'link', 'set', 'eth0', 'address', hardware.join(':'), 'up');
     ip(...there, 'address', 'add', `${address}/24`, 'dev', 'eth0');
   }
 

@@ -55,6 +55,7 @@ describe.skipIf(missingTool('git', 'git'))('a change', () => {
       'drills',
       'aging',
       'outage',
+      'lasting-faults',
       'regions',
       'servers',
       'languages',
