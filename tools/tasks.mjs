@@ -27,7 +27,7 @@ const tasks = {
       [...ts('tools/verify/main.ts'), 'all'],
     ],
     soak: [
-      'The same for mutants, library-mutants, canary-rates, planted, twin, histories, sweep, fuzz and etcd-fuzz (2 h)',
+      'The same for mutants, library-mutants, canary-rates, planted, twin, histories, sweep, fuzz and etcd-fuzz (2.5 h)',
       { isRunner: true },
       [...ts('tools/verify/main.ts'), 'soak'],
     ],
