@@ -15,7 +15,7 @@ import { parseAddress } from '../base/settings/address.js';
 import { SystemCpu } from '../base/system/cpu.js';
 import { plannedHeap } from '../base/system/memory.js';
 import { ProcessGauges } from '../base/system/memory-use.js';
-import { isSupervised } from '../base/system/parent-channel.js';
+import { isNewCluster, isSupervised } from '../base/system/parent-channel.js';
 import { errorMessage } from '../base/thrown.js';
 import { useWallClock } from '../base/wall-clock.js';
 import type { Proposal } from '../core/model/proposal.js';
@@ -182,7 +182,7 @@ async function openReplica(
   isReadyForWork: () => boolean,
 ): Promise<{ readonly replica: MemberReplica; readonly transport: GrpcTransport; readonly historyAlarm: Component }> {
   const { settings, self, log, fail } = context;
-  const { identity, bootstraps, members, store, stored } = context.start;
+  const { identity, bootstraps, members, settingsFile, store, stored } = context.start;
   const tickMs = tickMsOf(settings);
   const transport: GrpcTransport = new GrpcTransport({
     self: {
@@ -198,6 +198,8 @@ async function openReplica(
     clusterId: identity.clusterId,
     incarnation: stored.incarnation,
     peerStatus: () => replica.peerStatus,
+    // The first member's join file has had its wait (cli/bootstrap-check.ts).
+    waitsToBootstrap: bootstraps && settingsFile !== undefined && stored.lastIndex === 0 && !isNewCluster(),
     lastRun: lastRunOf(stored),
     onOutdated: (witness) => fail(markOutdated(self, witness)),
     restore: {
@@ -216,7 +218,8 @@ async function openReplica(
     connections,
     tls: context.tls?.peers,
   });
-  const replica = await MemberReplica.open({
+  if (stored.lastIndex > 0) await transport.announceLoading();
+  const replica: MemberReplica = await MemberReplica.open({
     identity,
     members,
     bootstraps,
@@ -245,11 +248,14 @@ async function openReplica(
     scheduler: { ...clock, defer: setImmediate, afterResponses: process.nextTick },
     log,
     onFatal: (error) => fail(error instanceof DivergedLog ? divergedError(self, error.message) : error),
-    onUnrecoverable: (others) => fail(unrecoverable(self, stored.loss, others)),
+    onUnrecoverable: (others) => {
+      const hasLog = (id: MemberId) => (id === identity.memberId ? replica : transport.statusOf(id))?.bootstrapped;
+      const holders = replica.members.flatMap(({ id, name }) => (hasLog(id) ? name : []));
+      fail(unrecoverable(self, stored.loss, others, holders));
+    },
     onRemoved: context.onRemoved,
   });
   connections.onSlowAccepts = (sinceMs) => replica.reportOverload(sinceMs);
-  const { settingsFile } = context.start;
   const historyAlarm = new HistoryAlarm({ self, settingsFile, replica, transport, now: clock.now });
   return { replica, transport, historyAlarm };
 }

@@ -20,7 +20,7 @@ interface Context {
   /** Undefined for a member that joins, which never bootstraps from a list. */
   readonly settingsFile: string | undefined;
   readonly replica: MemberReplica;
-  readonly transport: Pick<GrpcTransport, 'objections' | 'statusOf'>;
+  readonly transport: Pick<GrpcTransport, 'bootstrap' | 'statusOf'>;
   now(): number;
 }
 
@@ -99,7 +99,7 @@ export class HistoryAlarm implements Component {
     const { replica, transport, self, settingsFile: file } = this.context;
     if (file === undefined || replica.bootstrapped) return undefined;
     const start = `${self.name} has no data, and does not start a new cluster, because`;
-    for (const [id, { cause, status, summary }] of transport.objections()) {
+    for (const [id, { cause, status, summary }] of transport.bootstrap.objections) {
       const peer = replica.members.find((each) => each.id === id);
       if (peer && cause === 'addressee')
         return `${start} ${peer.name}'s address ${peer.peerAddress} belongs to ${summary?.name ?? 'another member'}, which has data. Correct the names and addresses in ${file}; a member cannot be renamed`;

@@ -9,6 +9,7 @@ import { OwnHistory } from './membership/own-history.js';
 import { RecoveryWatch } from './membership/recovery-watch.js';
 import { electionMsOf, type ReplicaOptions } from './options.js';
 import { createRaft } from './raft-setup.js';
+import { provesCluster } from './transport/bootstrap-gate.js';
 import type { PeerStatus } from './transport/transport.js';
 
 /** Number of election timeouts for which a member that has lost data waits for an intact majority. */
@@ -66,7 +67,7 @@ export class Consensus {
   }
 
   onHandshake(peer: MemberId, status: PeerStatus): void {
-    if (this.firstContact.onConnected(peer, status.bootstrapped) && !this.cachedStatus.recovering) {
+    if (this.firstContact.onConnected(peer, provesCluster(status)) && !this.cachedStatus.recovering) {
       this.options.log.info({}, 'empty data directory in an existing cluster: catching up before voting');
       this.startOver();
     }
@@ -85,6 +86,7 @@ export class Consensus {
     this.raft.startOver();
     this.cachedStatus = { ...this.cachedStatus, recovering: true };
     this.history.announce();
+    this.options.transport.onRecovering?.();
   }
 
   /** Skips the first election timeout once every peer has connected, unless Raft is paused at that moment. */

@@ -51,6 +51,10 @@ export class PeerRouter {
       onDisconnected: (peer, refused) => loop.attempt(() => this.onDisconnected(peer, refused)),
       onSnapshot: (snapshot) => snapshots.receive(snapshot),
       onRemoved: () => this.options.onRemoved?.(),
+      onAlone: () => {
+        loop.attempt(() => consensus.raft.campaignEarly());
+        loop.schedule();
+      },
       onOtherHistory: () => {
         loop.attempt(() => consensus.onOtherHistory());
         loop.schedule();

@@ -20,19 +20,30 @@ function quarantinePathOf(directory: string): string {
   return `${path.resolve(directory)}.damaged`;
 }
 
-/** The error for when no majority has intact data. `others` names the other members that have also lost data. */
+/**
+ * The error for when no majority has intact data.
+ * @param others the other members that have also lost data
+ * @param holders the members that are known to have any data left
+ */
 export function unrecoverable(
   { name, dataDirectory: directory }: MemberDirectory,
   loss: Loss | undefined,
   others: readonly string[],
+  holders: readonly string[],
 ): FatalError {
   const what = loss?.what ?? 'it was empty, but the cluster is not new';
   const whom =
     others.length === 0
       ? 'no other known member has the missing data'
       : `${others.join(' and ')} also lost data, so no majority has a complete copy`;
+  // A directory that was moved aside as corrupt makes its member recover, which keeps its peers from bootstrapping.
+  const leftovers = [name, ...others].sort().map((each) => `${each}.damaged`);
+  const startOver =
+    holders.length === 0 && others.length > 0
+      ? ` To start a new, empty cluster, move away every member's data directory, and any ${leftovers.join(' or ')} beside them.`
+      : '';
   return new FatalError(
-    `data directory ${directory}: ${what}; ${whom}. Restore the missing files if you have a copy, or continue with the remaining data by running this for ${name}${others.length === 0 ? '' : ' and likewise for every other member that fails to start'}, and starting ${others.length === 0 ? 'it' : 'them'} again: quorate data accept-loss ${shellWord(directory)}`,
+    `data directory ${directory}: ${what}; ${whom}.${startOver} Restore the missing files if you have a copy, or continue with the remaining data by running this for ${name}${others.length === 0 ? '' : ' and likewise for every other member that fails to start'}, and starting ${others.length === 0 ? 'it' : 'them'} again: quorate data accept-loss ${shellWord(directory)}`,
     ExitCode.DATA,
   );
 }

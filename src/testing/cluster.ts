@@ -1,6 +1,7 @@
 /** The cluster of `quorate/testing` and `quorate up --temp`. */
 import path from 'node:path';
 import { heapPerMember } from '../base/system/memory.js';
+import { newClusterVariable } from '../base/system/parent-channel.js';
 import { platform } from '../base/system/platform.js';
 import { removeDirectory, temporaryDirectory } from './cleanup.js';
 import {
@@ -175,7 +176,8 @@ export class TemporaryCluster {
     if (this.disposal !== undefined) throw new Error('the cluster has been disposed; start a new one');
     for (const name of names) {
       const command = memberCommandLine(name, settingsFileIn(this.directory), heapPerMember(this.members.length));
-      this.processes.start(name, command, { supervised: true, logFile: path.join(this.directory, `${name}.log`) });
+      const env = this.processes.names.includes(name) ? {} : { [newClusterVariable]: '1' };
+      this.processes.start(name, command, { supervised: true, env, logFile: path.join(this.directory, `${name}.log`) });
     }
     if (this.hasMajority) await this.agreedLeader(names);
     else

@@ -15,7 +15,7 @@ const patiently = { timeoutMs: 60_000 };
 
 /** Starts a cluster of the first `listed` members, with one document. Its file is then edited to list them all. */
 async function clusterWithData(members: number, listed = members): Promise<TestCluster> {
-  const cluster = await TestCluster.prepare({ members, timers: 'quick' });
+  const cluster = await TestCluster.prepare({ members, timers: 'quick', limits: { silentMemberWaitMs: 100 } });
   onTestFinished(() => cluster.stop());
   const all = readFileSync(cluster.settingsPath, 'utf8');
   writeFileSync(cluster.settingsPath, all.replace(new RegExp(`^.*"n[^1-${listed}]".*\n`, 'gm'), ''));

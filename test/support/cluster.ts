@@ -5,6 +5,7 @@ import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { present } from '../../src/base/assert.js';
 import type { limits } from '../../src/base/limits.js';
+import { newClusterVariable } from '../../src/base/system/parent-channel.js';
 import { replaceFile } from '../../src/base/system/replace-file.js';
 import { CertificateFolder } from '../../src/cli/pki/folder.js';
 import { connectWith } from '../../src/client/client.js';
@@ -288,7 +289,9 @@ export class TestCluster {
       : {};
     const line = [...launcher, process.execPath, ...nodeFlags, ...imports, ...args, ...flags];
     const limit = this.openFiles === undefined ? [] : ['sh', '-c', `ulimit -n ${this.openFiles}; exec "$@"`, 'sh'];
-    const env = { ...detour, ...bounds, ...syncs, ...faults, ...clock };
+    // A member that has never run skips the wait for an existing cluster, as under `quorate/testing`.
+    const isNew = this.started.includes(name) ? {} : { [newClusterVariable]: '1' };
+    const env = { ...isNew, ...detour, ...bounds, ...syncs, ...faults, ...clock };
     const { pid, exited } = this.processes.start(name, [...limit, ...line], { env });
     if (pid !== undefined) trackMember(name, pid, exited);
   }

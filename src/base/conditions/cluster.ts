@@ -89,6 +89,8 @@ export function unfinishedUpgrade(cluster: ClusterFacts): Occurrence[] {
   const highest = Math.max(0, ...reports.map(({ knownLevel = 0 }) => knownLevel));
   // A member without data does not know the cluster's level.
   if (highest <= cluster.level || reports.every(({ appliedIndex }) => !appliedIndex)) return [];
+  // The level cannot rise while a member belongs to another cluster, and the alarm says so.
+  if (cluster.alarms.some(({ kind }) => kind === 'history')) return [];
   const supporting = reports.filter(({ knownLevel }) => knownLevel === highest).map(({ name }) => name);
   const support = `${namesText(supporting)} ${supporting.length === 1 ? 'supports' : 'support'} level ${highest}`;
   return [

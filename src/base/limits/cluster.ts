@@ -52,10 +52,12 @@ export const clusterLimits = {
   clockCheckMs: 10_000,
   clockSkewMs: 60_000,
   /**
-   * How long a member with a join file listens for an existing cluster before it bootstraps a new one. Existing members
-   * redial at least every two seconds.
+   * How long an empty member that knows no other listens for an existing cluster before it bootstraps a new one.
+   * Existing members redial at least every two seconds.
    */
   bootstrapWaitMs: 2_500,
+  /** How long an empty member waits for a listed member that does not answer, before it bootstraps without it. */
+  silentMemberWaitMs: 10_000,
   /**
    * Maximum client commands waiting to be sent to the leader: per member (`pending…`) and per connection (`queue…`).
    */

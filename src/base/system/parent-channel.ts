@@ -6,6 +6,13 @@ export function isSupervised(): boolean {
   return process.env[supervisedVariable] === '1' && process.connected === true;
 }
 
+/** Set by `quorate/testing` for the first start of a cluster on new ports, which no member can have data of. */
+export const newClusterVariable = 'QUORATE_NEW_CLUSTER';
+
+export function isNewCluster(): boolean {
+  return process.env[newClusterVariable] === '1';
+}
+
 /**
  * The readiness query that `quorate up` sends to its members. It uses IPC because the client port may require a login.
  */

@@ -75,12 +75,11 @@ Examples:
             : `no member responds: ${causeIn(cause)}`;
         throw new CommandError(message, CommandExit.UNAVAILABLE);
       }
-      const outside = members.flatMap(({ status }) =>
-        status && status.leaderName !== leader && hasHistoryAlarm(status) ? status.name : [],
-      );
-      if (outside.length > 0)
+      // The other side may deny access, or be unknown to the members that respond.
+      const alarmed = members.flatMap(({ status }) => (status && hasHistoryAlarm(status) ? status.name : []));
+      if (alarmed.length > 0)
         throw new CommandError(
-          `the members are not one cluster: see the history alarm of ${namesText(outside)}`,
+          `the members are not one cluster: see the history alarm of ${namesText(alarmed)}`,
           CommandExit.UNAVAILABLE,
         );
     });

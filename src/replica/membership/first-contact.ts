@@ -14,9 +14,9 @@ export class FirstContact {
   constructor(private pristine: boolean) {}
 
   /** Records a connection to a peer. Returns true if it shows that this member may have lost data. */
-  onConnected(peer: MemberId, bootstrapped: boolean): boolean {
+  onConnected(peer: MemberId, clusterExists: boolean): boolean {
     this.heard.add(peer);
-    return this.pristine && bootstrapped;
+    return this.pristine && clusterExists;
   }
 
   /** Returns true once, when each of these peers has had the chance to expose an empty or outdated data directory. */

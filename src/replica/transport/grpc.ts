@@ -10,6 +10,7 @@ import { parseAddress } from '../../base/settings/address.js';
 import type { SnapshotMeta } from '../../core/raft/types.js';
 import { Connections } from '../../net/connections/connections.js';
 import type { PeerTls } from '../../net/tls/member-tls.js';
+import { BootstrapGate } from './bootstrap-gate.js';
 import { snapshotChannel } from './channel.js';
 import { type Handshake, handshakeMetadata, type Refusal } from './handshake.js';
 import { type History, isCommitted, mayExchange } from './history.js';
@@ -40,6 +41,8 @@ export interface GrpcTransportOptions {
   readonly onOutdated?: (witness: string) => void;
   /** Called if another process is already running as this member. This process should stop. */
   readonly onDuplicate?: (message: string) => void;
+  /** True if this member has no data, and cannot know whether the cluster in its settings already exists. */
+  readonly waitsToBootstrap?: boolean;
   readonly restore?: RestoreState;
   /** Called with all peers that reject this member because they were restored from a backup and it was not. */
   readonly onSuperseded?: (peers: ReadonlySet<MemberId>) => void;
@@ -62,6 +65,7 @@ export interface OtherMember {
 }
 
 export class GrpcTransport implements Transport {
+  readonly bootstrap: BootstrapGate;
   private readonly links = new Map<MemberId, PeerLink>();
   private readonly stopping = new AbortController();
   private server: PeerServer | undefined;
@@ -78,37 +82,51 @@ export class GrpcTransport implements Transport {
   private level: number = since.first;
 
   constructor(private readonly options: GrpcTransportOptions) {
+    this.bootstrap = new BootstrapGate(this.links, options.peerStatus, options.log);
     this.restore = new RestoreFence(options.restore, () => {
       this.server?.dropAll('this member now follows another era');
       for (const link of this.links.values()) link.reconnect();
     });
   }
 
+  /**
+   * Opens the peer port ahead of start(), to tell empty peers that this member has data. They would otherwise bootstrap
+   * while it loads that data. For every other purpose, they count it as down.
+   * @throws FatalError if the port is in use
+   */
+  announceLoading(): Promise<void> {
+    this.server ??= this.createServer();
+    return this.server.listen();
+  }
+
   async start(handlers: TransportHandlers): Promise<void> {
-    assert(!this.server, 'a transport is started once');
-    const { self, peers, clusterId, peerStatus, log, connections = Connections.unbounded(), tls } = this.options;
-    const { peerNames, removed } = this;
+    assert(!this.handlers, 'a transport is started once');
     this.handlers = handlers;
-    const onCaller = ({ from, address }: Handshake) => this.links.get(from)?.onCall(address);
-    const onUnknown = (caller: Handshake, name: string | undefined) => this.acceptUnknown(caller, name);
-    const isGuest = (peer: MemberId) => this.guests.has(peer);
-    const level = () => this.level;
-    const known = { self, clusterId, restore: this.restore, peerNames, removed, peerStatus, level };
-    const onForward = (peer: MemberId) => this.links.get(peer)?.notices.onForward();
-    const trafficOf = (peer: MemberId) => this.links.get(peer)?.traffic ?? new PeerTraffic();
-    const options = { ...known, log, connections, tls, onCaller, onForward, onUnknown, isGuest, trafficOf };
-    const histories = {
-      summary: () => this.options.summary?.(),
-      historyAt: (peer: MemberId) => [this.statusOf(peer)?.history].find(isCommitted),
-      onOtherCluster: ({ from: id, history, summary }: Handshake) =>
-        this.options.onOtherCluster?.({ id, history, summary }),
-    };
-    this.server = new PeerServer({ ...options, ...histories }, handlers);
-    if (this.links.size === 0) this.setPeers(peers, []);
-    await this.server.start();
+    this.server ??= this.createServer();
+    if (this.links.size === 0) this.setPeers(this.options.peers, []);
+    await this.server.start(handlers);
     if (this.stopping.signal.aborted) return;
     this.listening = true;
+    if (this.options.waitsToBootstrap) this.bootstrap.wait(() => handlers.onAlone?.());
     for (const link of this.links.values()) link.connect();
+  }
+
+  private createServer(): PeerServer {
+    const { self, clusterId, peerStatus, log, connections = Connections.unbounded(), tls } = this.options;
+    const { peerNames, removed, restore } = this;
+    return new PeerServer({
+      ...{ self, clusterId, restore, peerNames, removed, peerStatus, log, connections, tls },
+      level: () => this.level,
+      summary: () => this.options.summary?.(),
+      historyAt: (peer) => [this.statusOf(peer)?.history].find(isCommitted),
+      isGuest: (peer) => this.guests.has(peer),
+      trafficOf: (peer) => this.links.get(peer)?.traffic ?? new PeerTraffic(),
+      onHandshake: (caller) => this.bootstrap.onCall(caller),
+      onCaller: ({ from, address }) => this.links.get(from)?.onCall(address),
+      onUnknown: (caller, name) => this.acceptUnknown(caller, name),
+      onForward: (peer) => this.links.get(peer)?.notices.onForward(),
+      onOtherCluster: ({ from: id, history, summary }) => this.options.onOtherCluster?.({ id, history, summary }),
+    });
   }
 
   setPeers(peers: readonly PeerAddress[], removed: readonly MemberId[]): void {
@@ -245,16 +263,12 @@ export class GrpcTransport implements Transport {
     for (const link of this.links.values()) link.tellHistory();
   }
 
-  mayBootstrap(): boolean {
-    return [...this.links.values()].every(({ wasTried }) => wasTried) && this.objections().size === 0;
+  onRecovering(): void {
+    this.server?.dropEmpty();
   }
 
-  /** Returns the rejections which show that a cluster exists, or that the peer means to start one without this member. */
-  objections(): ReadonlyMap<MemberId, Refusal> {
-    const objections = new Map<MemberId, Refusal>();
-    for (const [id, { refusal }] of this.links)
-      if (refusal && (refusal.cause === 'sender' || refusal.status?.bootstrapped)) objections.set(id, refusal);
-    return objections;
+  mayBootstrap(): boolean {
+    return this.bootstrap.isOpen;
   }
 
   statusOf(peer: MemberId): PeerStatus | undefined {
@@ -275,6 +289,7 @@ export class GrpcTransport implements Transport {
 
   async stop(): Promise<void> {
     this.stopping.abort();
+    this.bootstrap.stop();
     for (const link of this.links.values()) link.stop();
     await this.server?.stop();
   }

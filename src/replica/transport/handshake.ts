@@ -174,6 +174,10 @@ export function refusalMetadata({ cause, status, summary }: Refusal): Record<str
   return Object.fromEntries(Object.entries(texts).map(([name, text]) => [name, Buffer.from(text)]));
 }
 
+/** Sent by a member that has data and is still loading it. */
+export const loadingCause = 'loading';
+export const loadingMetadata = { [CAUSE]: Buffer.from(loadingCause), [FOUNDED]: Buffer.from('1') };
+
 /** Versions before 0.9.0 send only a message. */
 const releasedCauses = [
   ['sender', 'is not in the cluster as member'],

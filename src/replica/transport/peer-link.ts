@@ -21,6 +21,7 @@ import {
   hasDuplicateFlag,
   hasRemovedFlag,
   hasSupersededFlag,
+  loadingCause,
   parseLastRun,
   parsePeerStatus,
   parseRefusal,
@@ -88,7 +89,7 @@ export class PeerLink {
    * that the peer is down (`gone`).
    */
   private loss: 'none' | 'untold' | 'told' | 'gone' = 'none';
-  /** True if the last attempt to connect found nothing listening. */
+  /** True if the last attempt to connect found nothing listening, or a member that is still loading its data. */
   isRefused = false;
   /** True once the first attempt to connect has ended, in any way. */
   wasTried = false;
@@ -204,8 +205,9 @@ export class PeerLink {
     const address: Address = present(parseAddress(this.currentAddress), `${this.currentAddress} is a peer address`);
     this.cancelDial = dial(address, DIAL_TIMEOUT_MS, (result) => {
       this.cancelDial = undefined;
-      this.isRefused = result === 'refused';
-      this.reportDisconnect(this.isRefused);
+      // An accepted connection says nothing until the handshake has ended.
+      if (typeof result === 'string') this.isRefused = result === 'refused';
+      this.reportDisconnect(result === 'refused');
       if (result === 'unresolved') this.warnUnreachable('dns', 'its host name does not resolve');
       if (typeof result === 'string' && this.refusal?.status?.bootstrapped === false) this.refusal = undefined;
       if (typeof result === 'string') this.retryLater();
@@ -227,6 +229,7 @@ export class PeerLink {
         this.open(result);
         return;
       }
+      this.isRefused = false;
       this.warnUnreachable('tls', result.message, String(result.cause));
       this.retryLater();
     });
@@ -261,6 +264,7 @@ export class PeerLink {
 
   private onAccepted(call: ClientStream, status: PeerStatus, seen: Run | undefined): void {
     clearTimeout(this.handshakeTimer);
+    this.isRefused = false;
     if (!this.peerStatus && !this.events.onFirstAccepted(seen)) return;
     const { level } = this.handshake();
     if (status.knows < level) {
@@ -296,6 +300,7 @@ export class PeerLink {
       this.delay.reset(FIRST_DELAY_AFTER_LOSS_MS);
     }
     const refusal = end && parseRefusal(end.metadata, end.details);
+    this.isRefused = refusal?.cause === loadingCause;
     if (refusal) {
       this.refusal = refusal;
       this.events.onRefused(refusal);
@@ -321,7 +326,7 @@ export class PeerLink {
     if (wasOpen && !isRejected) {
       this.connect();
     } else {
-      this.reportDisconnect(false);
+      this.reportDisconnect(this.isRefused);
       this.retryLater();
     }
   }

@@ -23,6 +23,7 @@ import {
   duplicateMetadata,
   type Handshake,
   lastRunMetadata,
+  loadingMetadata,
   parseHandshake,
   peerPortMessage,
   type Rejection,
@@ -74,6 +75,8 @@ export interface PeerServerOptions {
   readonly log: Log;
   readonly connections: Connections;
   readonly tls: PeerTls | undefined;
+  /** Called for every caller from a cluster with the same name, even if it is then rejected. */
+  readonly onHandshake: (caller: Handshake) => void;
   /** Called when a peer opens its stream, which shows that it is up. */
   readonly onCaller: (caller: Handshake) => void;
   /**
@@ -114,11 +117,11 @@ export class PeerServer {
   private readonly incoming = new Map<MemberId, Incoming>();
   private readonly runs = new PeerRuns();
   private stopped = false;
+  private listening: Promise<void> | undefined;
+  /** Undefined while the member loads its data. */
+  private startedWith: TransportHandlers | undefined;
 
-  constructor(
-    private readonly options: PeerServerOptions,
-    private readonly handlers: TransportHandlers,
-  ) {
+  constructor(private readonly options: PeerServerOptions) {
     this.throttledLog = new ThrottledLog(options.log);
     const { tls, log } = options;
     const security = new PortSecurity({ port: 'peer', tls: tls && peerPortTls(tls), log });
@@ -144,10 +147,24 @@ export class PeerServer {
     this.server.registerFallback({ kind: 'bidi', onCall: (call) => this.onClientCall(call) });
   }
 
-  /** @throws FatalError PORT */
-  async start(): Promise<void> {
+  /**
+   * Opens the port. Until start(), every caller is told that this member has data and is loading it.
+   * @throws FatalError PORT
+   */
+  listen(): Promise<void> {
     const { peerAddress, boundAddress = peerAddress } = this.options.self;
-    await this.port.listen(present(parseAddress(boundAddress), `${boundAddress} is a peer address`));
+    this.listening ??= this.port.listen(present(parseAddress(boundAddress), `${boundAddress} is a peer address`));
+    return this.listening;
+  }
+
+  /** @throws FatalError PORT */
+  start(handlers: TransportHandlers): Promise<void> {
+    this.startedWith = handlers;
+    return this.listen();
+  }
+
+  private get handlers(): TransportHandlers {
+    return present(this.startedWith, 'no stream is accepted before the start');
   }
 
   /** Closes the port and every stream at once. */
@@ -164,6 +181,15 @@ export class PeerServer {
 
   dropAll(reason: string): void {
     for (const { close } of [...this.incoming.values()]) close(reason);
+  }
+
+  /** Makes the peers that have no history call again, so that they get this member's current status. */
+  dropEmpty(): void {
+    for (const [from, stream] of this.incoming) {
+      if (stream.history || stream.bootstrapped) continue;
+      this.incoming.delete(from);
+      stream.close('this member has begun to recover', UNAVAILABLE);
+    }
   }
 
   /** Closes the streams from peers that do not support the cluster's new feature level. */
@@ -297,6 +323,11 @@ export class PeerServer {
   private accept(call: StreamCall): Handshake | undefined {
     const { self, clusterId, restore, peerNames, removed, onUnknown, level, peerStatus } = this.options;
     const handshake = parseHandshake(call.metadata);
+    if (!this.startedWith) {
+      const metadata = handshake?.clusterId === clusterId ? loadingMetadata : {};
+      call.end({ code: UNAVAILABLE, details: 'this member is loading its data', metadata });
+      return undefined;
+    }
     const certified = this.certified.get(call.socket);
     const status = peerStatus();
     const rejection = rejectionOf(handshake, {
@@ -312,13 +343,14 @@ export class PeerServer {
       isRemoved: (id) => removed.has(id),
       nameOf: (id) => this.nameOf(id),
     });
+    const isRelated = handshake && rejection?.cause !== 'cluster' && rejection?.cause !== 'certificate';
+    if (isRelated) this.options.onHandshake(handshake);
     if (handshake && !rejection && !this.stopped) {
       restore.onAccepted(handshake);
       return handshake;
     }
     if (!rejection) call.end({ code: UNAVAILABLE, details: 'stopping' });
-    else if (handshake && rejection.cause !== 'cluster' && rejection.cause !== 'certificate')
-      this.refuse(call, handshake, rejection);
+    else if (isRelated) this.refuse(call, handshake, rejection);
     else this.reject(call, rejection.cause, { caller: call.caller }, rejection.message);
     return undefined;
   }

@@ -134,6 +134,8 @@ export interface TransportHandlers {
   onRemoved?(): void;
   /** Called when a peer has committed a history other than the one that this member's uncommitted log began. */
   onOtherHistory?(): void;
+  /** Called when an empty member without peers has waited in vain for callers, and may bootstrap. */
+  onAlone?(): void;
   /** Resolves to true once the Raft snapshot is installed, or to false if it is rejected. */
   onSnapshot(snapshot: IncomingSnapshot): Promise<boolean>;
 }
@@ -182,7 +184,9 @@ export interface Transport {
   setLevel(level: number): void;
   /** Tells the connected peers this member's new history, and closes the streams from those that have another. */
   onHistoryChanged?(): void;
-  /** Returns false until each peer has been tried, and while one reports a cluster that this member must not duplicate. */
+  /** Lets the peers without data know that this member has begun to recover, which proves that a cluster exists. */
+  onRecovering?(): void;
+  /** Returns false while a peer reports a cluster that this member must not duplicate, or may still do so. */
   mayBootstrap?(): boolean;
   /** Returns the peer's status from the handshake, or undefined if it is not connected. */
   statusOf(peer: MemberId): PeerStatus | undefined;

@@ -40,6 +40,150 @@ async function firstLeaderFails(hosts: readonly Host[]): Promise<Host> {
   return leader;
 }
 
+/** Returns three stopped members, of which only n3 still has its data. */
+async function twoLost(): Promise<[Host, Host, Host]> {
+  const hosts = await three('a');
+  await start(...hosts);
+  await world.written(hosts[2]);
+  for (const host of hosts) await host.stop();
+  for (const host of hosts.slice(0, 2)) host.directory = new Directory(host.info.name);
+  return hosts;
+}
+
+const hasLeader = (host: Host) => host.replica?.status().leader !== undefined;
+
+it.each([
+  ['starts 3 s later', 30, 0],
+  ['starts 9 s later', 90, 0],
+  ['loads for 30 s', 0, 300],
+  ['starts 8 s later, and loads for 20 s', 80, 200],
+])('two empty members do not bootstrap beside a survivor that %s', async (_title, lateTicks, loadTicks) => {
+  const [n1, n2, n3] = await twoLost();
+  await start(n1, n2);
+  await world.tick(lateTicks);
+  await n3.start({ loadTicks });
+  await world.until('the two give up', () => [n1, n2].some(hasLeader) || (n1.exit && n2.exit), 500);
+  expect([n1.exit, n2.exit, n3.exit, n3.alarm]).toEqual(['unrecoverable', 'unrecoverable', undefined, undefined]);
+});
+
+it('two of three wait 10 s for the third, and log that', async () => {
+  const [n1, n2] = await three('a');
+  await start(n1, n2);
+  await world.tick(99);
+  expect([n1, n2].map(({ replica }) => replica?.status().term)).toEqual([0, 0]);
+  await world.until('there is a leader', () => hasLeader(n1), 3 * electionTicks);
+  expect(n1.messages).toEqual([
+    expect.stringContaining('waiting up to 10 s for n3'),
+    expect.stringContaining('no answer from n3'),
+  ]);
+});
+
+it('three that answer do not wait, nor does a member that catches up while a peer is silent', async () => {
+  const [n1, n2, n3, n4, n5] = (await world.site('a', 5)) as [Host, Host, Host, Host, Host];
+  await start(n1, n2, n3, n4, n5);
+  await world.until('there is a leader', () => hasLeader(n1), electionTicks - 1);
+  await world.written(n1);
+  for (const host of [n4, n5]) await host.stop();
+  n4.directory = new Directory('n4');
+  await n4.start();
+  await world.until('n4 has recovered', () => n4.replica?.isBehind === false, 6 * electionTicks);
+  expect([n1, n4].flatMap(({ messages }) => messages)).toEqual([]);
+});
+
+it('a loading member counts as down', async () => {
+  const hosts = await three('a');
+  await start(...hosts);
+  await world.written(hosts[0]);
+  const leader = hosts.find(({ replica }) => replica?.status().role === 'leader') as Host;
+  const [other] = hosts.filter((host) => host !== leader) as [Host];
+  await leader.stop('by a power failure');
+  await leader.start({ loadTicks: 100 });
+  await world.tick(2);
+  for (let ticks = 0; ticks < 50; ticks++) {
+    const { id } = leader.info;
+    expect(other.process?.transport.isRefusing(id)).toBe(true);
+    expect(other.replica?.peerQueries.linkTo(id).connection).toBe('refused');
+    await world.tick();
+  }
+  await world.written(other);
+  await world.until('it is connected', () => other.process?.transport.isConnected(leader.info.id));
+  expect(other.process?.transport.isRefusing(leader.info.id)).toBe(false);
+});
+
+it('a sole member waits 2.5 s, in which the members that joined it find it', async () => {
+  const [n1, n2, n3] = await three('a', 1);
+  await n1.start();
+  await world.tick(24);
+  expect(hasLeader(n1)).toBe(false);
+  await world.until('it leads', () => hasLeader(n1), 3);
+  await world.written(n1);
+  for (const host of [n2, n3]) expect(await host.join(n1)).toBe(true);
+  await world.until('all vote', () => n1.replica?.members.every(({ learner }) => !learner));
+  await world.written(n2);
+  const history = historyOf(n1);
+  for (const host of [n1, n2, n3]) await host.stop();
+  n1.directory = new Directory('n1');
+  await n1.start();
+  await world.tick(22);
+  await start(n2, n3);
+  await world.written(n1);
+  expect(historyOf(n1)?.id).toBe(history?.id);
+});
+
+it('a sole member does not bootstrap while a cluster calls it under another ID', async () => {
+  const [n1, n2] = await three('a', 1);
+  for (const host of [n1, n2]) host.list = [host];
+  await n2.start();
+  await world.written(n2);
+  expect(await n1.join(n2)).toBe(true);
+  await world.written(n1);
+  await n1.stop();
+  n1.directory = new Directory('n1');
+  await n1.start();
+  await world.tick(15 * electionTicks);
+  expect(n1.replica?.status().term).toBe(0);
+});
+
+it.each(['before', 'after'])(
+  'an empty member that meets a recovering one %s its recovery begins does not vote',
+  async (when) => {
+    const hosts = await world.site('a', 5);
+    const [n1, n2, n3, n4, n5] = hosts as [Host, Host, Host, Host, Host];
+    await start(...hosts);
+    await world.written(n1);
+    for (const host of hosts) await host.stop();
+    await start(n1, n4, n5);
+    await world.written(n1);
+    for (const host of [n4, n5]) {
+      await host.stop();
+      host.directory = new Directory(host.info.name);
+    }
+    await n1.stop();
+    if (when === 'before') {
+      // n4 cannot reach n1, which has the only copy of the last write.
+      const [other1, , , other4] = (await world.site('b', 4)) as [Host, Host, Host, Host];
+      n4.list = [other1, n2, n3, n4, n5];
+      n1.list = [n1, n2, n3, other4, n5];
+      await start(n4, n5);
+      await world.until('they are connected', () => n4.process?.transport.isConnected(n5.info.id));
+    }
+    await start(n1, n5);
+    await world.until('n5 recovers', () => n5.replica?.status().recovering);
+    await world.tick(3 * electionTicks);
+    await n1.stop();
+    await n4.start();
+    await world.tick(15 * electionTicks);
+    expect(n4.replica?.status().recovering).toBe(true);
+    await start(n2, n3);
+    await world.tick(5 * electionTicks);
+    expect(hosts.filter(hasLeader)).toEqual([]);
+    await n1.start();
+    await world.written(n2);
+    n2.observe();
+    expect(n2.directory.keys).toEqual([...world.acknowledged]);
+  },
+);
+
 it('two of three bootstrap with an ID that survives a power failure right after the first write', async () => {
   const [n1, n2] = await three('a');
   await start(n1, n2);
@@ -113,7 +257,7 @@ it('empty members keep waiting after the member that has a history goes down, un
   await start(n2, n3);
   await world.until('both name the command', () => [n2, n3].every(({ alarm }) => alarm?.includes('--join a-n1:7101')));
   await n1.stop();
-  await world.tick(5 * electionTicks);
+  await world.tick(15 * electionTicks);
   expect([n2, n3].map(({ replica }) => replica?.status().term)).toEqual([0, 0]);
   n1.directory = new Directory('n1');
   await n1.start();
@@ -129,7 +273,7 @@ it('empty members do not bootstrap beside a renamed member', async () => {
   Object.assign(n4.info, { peerAddress: n1.info.peerAddress });
   for (const host of [n2, n3]) host.list = [n4, n2, n3];
   await start(n2, n3);
-  await world.tick(5 * electionTicks);
+  await world.tick(15 * electionTicks);
   expect(n2.replica?.status().term).toBe(0);
   expect(n2.alarm).toMatch(/n4's address \S+ belongs to n1, which has data/);
 });

@@ -3,16 +3,30 @@
  * and at which members stop. For other seeds, set SEEDS, such as SEEDS=100-400.
  */
 import { expect, it, onTestFinished } from 'vitest';
+import { limits } from '../../../src/base/limits.js';
 import { seededRandom } from '../../../src/base/random.js';
+import { overrideLimit } from '../../support/override-limit.js';
 import { freezeTime } from '../../support/virtual-time.js';
 import { Directory, electionTicks, type Host, World } from './world.js';
 
 const [first = 1, last = first] = (process.env.SEEDS ?? '1-16').split('-').map(Number);
 const seeds = Array.from({ length: last - first + 1 }, (_, at) => first + at);
 
+/** A member redials within this time, so it has found a peer that has been up for as long. */
+const redialMs = 1_200;
+
+/** A leader with an empty log, and the listed members that it had no answer from. */
+interface Bootstrap {
+  readonly label: string;
+  readonly startedAt: number;
+  readonly historyId: number;
+  readonly absent: readonly Host[];
+}
+
 class Operator {
   readonly steps: string[] = [];
   private readonly directories = new Set<Directory>();
+  private readonly bootstraps = new Map<number, Bootstrap>();
 
   constructor(
     private readonly world: World,
@@ -30,12 +44,13 @@ class Operator {
       .map(({ item }) => item);
   }
 
-  /** Starts hosts in any order: together, or so far apart that the first ones elect a leader and take writes. */
+  /** Starts hosts in any order: together, or so far apart that the first ones elect a leader and take writes. Some load slowly. */
   async start(hosts: readonly Host[]): Promise<void> {
     for (const host of this.shuffled(hosts)) {
-      await host.start();
-      await this.work([0, 0, 1, 3, 3 * electionTicks][this.below(5)] ?? 0);
+      await host.start({ loadTicks: [0, 0, 0, 0, 5, 6 * electionTicks][this.below(6)] ?? 0 });
+      await this.work([0, 0, 0, 1, 3, 2 * electionTicks, 6 * electionTicks][this.below(7)] ?? 0);
     }
+    await this.work(Math.max(0, ...hosts.map(({ loading }) => loading?.ticks ?? 0)));
   }
 
   private async stop(hosts: readonly Host[]): Promise<void> {
@@ -47,7 +62,7 @@ class Operator {
 
   async work(ticks: number): Promise<void> {
     for (let done = 0; done < ticks; done++) {
-      if (done % 3 === 0) this.shuffled(this.world.hosts.filter(({ replica }) => replica))[0]?.write();
+      if (done % 5 === 0) this.shuffled(this.world.hosts.filter(({ replica }) => replica))[0]?.write();
       await this.world.tick();
       await this.check();
     }
@@ -65,6 +80,21 @@ class Operator {
         await this.stop(restarted);
         for (const host of list) host.list = list;
         await this.start(restarted);
+      },
+      'join members': async () => {
+        const [via] = listed.filter(({ replica }) => replica?.status().leader);
+        const added = site.filter((host) => !listed.includes(host)).slice(0, 2);
+        for (const host of added) {
+          if (!via || !(await host.join(via))) return;
+          await this.work(electionTicks);
+          // It is then listed in its own settings, and perhaps in everyone's.
+          const list = [...new Set([...via.list, host])];
+          for (const each of this.below(2) === 0 ? list : [host]) each.list = list;
+        }
+        const lost = this.shuffled([...listed, ...added]).slice(0, this.below(3));
+        await this.stop([...listed, ...added]);
+        for (const host of lost) host.directory = new Directory(host.info.name);
+        await this.start([...listed, ...added]);
       },
       'lose directories': async () => {
         await this.stop(this.below(2) === 0 ? listed : some);
@@ -123,6 +153,7 @@ class Operator {
       const { directory, replica, exit, label } = host;
       const [before, { historyId }] = [directory.keys, directory];
       host.observe();
+      this.noteBootstrap(host);
       directories.add(directory);
       if (historyId === undefined && directory.historyId !== undefined) await this.retireTwins(host);
       if (exit && !directory.isOldCopy && directory.keys.length > 0 && exit !== 'unrecoverable')
@@ -134,6 +165,22 @@ class Operator {
         if (!isPrefix && keys.some((key) => directory.keys.includes(key)))
           throw new Error(`${label} has mixed two histories: ${directory.keys} against ${keys}`);
       }
+    }
+    for (const bootstrap of this.bootstraps.values()) this.checkBootstrap(bootstrap);
+  }
+
+  private noteBootstrap({ replica, label, startedAt, list }: Host): void {
+    const historyId = replica?.peerStatus.history?.id;
+    if (replica?.status().role !== 'leader' || !historyId || this.bootstraps.has(historyId)) return;
+    const absent = list.filter((host) => !host.replica || hasOtherData(host, historyId));
+    this.bootstraps.set(historyId, { label, startedAt, historyId, absent });
+  }
+
+  private checkBootstrap({ label, startedAt, historyId, absent }: Bootstrap): void {
+    for (const host of absent) {
+      const isInTime = host.startedAt < startedAt + limits.silentMemberWaitMs - redialMs;
+      if ((host.process || host.loading) && isInTime && hasOtherData(host, historyId))
+        throw new Error(`${label} has started an empty cluster beside ${host.label}, which has data`);
     }
   }
 
@@ -160,8 +207,13 @@ class Operator {
   }
 }
 
+function hasOtherData({ directory }: Host, historyId: number): boolean {
+  return directory.keys.length > 0 && directory.historyId !== historyId;
+}
+
 it.each(seeds)('no member mixes histories, crashes or loses data, with seed %i', async (seed) => {
   freezeTime();
+  overrideLimit('silentMemberWaitMs', 3_500);
   const random = seededRandom(seed);
   const world = new World(random, random() < 0.5 ? 0 : 2 ** 20);
   onTestFinished(() => world.stop());

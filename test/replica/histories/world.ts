@@ -5,7 +5,7 @@
 import { setImmediate as turn } from 'node:timers/promises';
 import { vi } from 'vitest';
 import type { Key, MemberId, Revision } from '../../../src/base/ids.js';
-import { silentLog } from '../../../src/base/log.js';
+import { type Log, silentLog } from '../../../src/base/log.js';
 import { type Random, seededRandom } from '../../../src/base/random.js';
 import { HistoryAlarm, summaryOf } from '../../../src/member/history-alarm.js';
 import { clusterIdOf, memberIdOf } from '../../../src/member/settings/identity.js';
@@ -18,7 +18,7 @@ import { MemoryDisk, MemoryStore } from '../../support/memory-store.js';
 import { freePorts } from '../../support/ports.js';
 import { put, wholeRange } from '../harness.js';
 
-const tickMs = 100;
+export const tickMs = 100;
 export const electionTicks = 10;
 const clusterId = clusterIdOf('quorate');
 
@@ -31,12 +31,15 @@ export class Directory {
   keys: readonly string[] = [];
   historyId: number | undefined;
   isOldCopy = false;
+  /** The ID that the cluster gave its member, if that has joined. */
+  joinedAs: MemberId | undefined;
 
   constructor(readonly name: string) {}
 
   /** Its member must be stopped. */
   copy(): Directory {
-    const copy = Object.assign(new Directory(this.name), { keys: this.keys, historyId: this.historyId });
+    const { keys, historyId, joinedAs } = this;
+    const copy = Object.assign(new Directory(this.name), { keys, historyId, joinedAs });
     copy.disk = this.disk.crash(Number.POSITIVE_INFINITY);
     this.disk = this.disk.crash(Number.POSITIVE_INFINITY);
     copy.isOldCopy = true;
@@ -46,6 +49,12 @@ export class Directory {
 
 export type Exit = 'outdated' | 'duplicate' | 'unrecoverable';
 
+interface StartOptions {
+  /** How long it takes to load the data, if there is any. */
+  readonly loadTicks?: number;
+  readonly members?: readonly MemberInfo[];
+}
+
 /** An address at which the member with one name runs. */
 export class Host {
   directory: Directory;
@@ -53,6 +62,11 @@ export class Host {
   list: readonly Host[] = [];
   process: { replica: MemberReplica; transport: GrpcTransport; store: MemoryStore; alarm: HistoryAlarm } | undefined;
   exit: Exit | undefined;
+  /** When the process was launched, in virtual time. */
+  startedAt = 0;
+  /** Set while the process holds its directory's lock, and loads the data. */
+  loading: { ticks: number; readonly transport: GrpcTransport; finish(): Promise<void> } | undefined;
+  readonly messages: string[] = [];
   private observed: MemberReplica | undefined;
 
   constructor(
@@ -71,9 +85,31 @@ export class Host {
     return this.replica?.alarms.find(({ kind }) => kind === 'history')?.message;
   }
 
-  async start(): Promise<void> {
-    if (this.process) return;
-    const { world, info, directory } = this;
+  /** Asks the cluster of `via` for an ID, and starts with a new directory. Returns false if it gets none. */
+  async join(via: Host, replaces?: MemberId): Promise<boolean> {
+    const { name, clientAddress, peerAddress } = this.info;
+    const change = { kind: 'add', name, clientAddress, peerAddress, promote: true, replaces } as const;
+    let id: MemberId | 'failed' | undefined;
+    via.replica?.changeMembership(change, performance.now() + 2_000).then(
+      (added) => (id = added),
+      () => (id = 'failed'),
+    );
+    while (id === undefined && via.replica) await this.world.tick();
+    if (typeof id !== 'number' || !via.replica) return false;
+    this.directory = Object.assign(new Directory(name), { joinedAs: id });
+    await this.start({ members: via.replica.members });
+    return true;
+  }
+
+  /** @param members the join response, which replaces the list in the settings */
+  async start({ loadTicks = 0, members: joined }: StartOptions = {}): Promise<void> {
+    if (this.process || this.loading) return;
+    const { world, directory } = this;
+    const info = { ...this.info, id: directory.joinedAs ?? this.info.id };
+    const bootstraps = directory.joinedAs === undefined;
+    const record = (_fields: object, message: string) => void this.messages.push(message);
+    const log: Log = { ...silentLog, info: record, warn: record };
+    this.startedAt = performance.now();
     const onFatal = (error: unknown) => world.crashes.push(`${this.label}: ${error instanceof Error && error.stack}`);
     const exit = (reason: Exit) => () => {
       this.exit ??= reason;
@@ -84,24 +120,27 @@ export class Host {
     const identity = { clusterId, memberId: info.id, memberName: info.name };
     const store = new MemoryStore(directory.disk, { onFatal, now: () => ++world.starts * 1_000 });
     const stored = await store.open(identity);
-    const members = this.list.map((each) => each.info);
-    const transport = new GrpcTransport({
+    const members = joined ?? this.list.map((each) => (each === this ? info : each.info));
+    const transport: GrpcTransport = new GrpcTransport({
       self: info,
       peers: members.flatMap(({ id, name, peerAddress: address }) => (id === info.id ? [] : { id, name, address })),
       clusterId,
       incarnation: stored.incarnation,
       peerStatus: () => replica.peerStatus,
+      waitsToBootstrap: bootstraps && stored.lastIndex === 0,
       lastRun: lastRunOf(stored),
       onOutdated: exit('outdated'),
       onDuplicate: exit('duplicate'),
       summary: () => summaryOf({ replica, transport, self: info }),
       onOtherCluster: (other) => alarm.onOtherCluster(other),
-      log: silentLog,
+      log,
     });
+    if (stored.lastIndex > 0) await transport.announceLoading();
     const now = () => performance.now();
     const replica: MemberReplica = await MemberReplica.open({
       identity,
       members,
+      bootstraps,
       incarnation: stored.incarnation,
       store,
       stored,
@@ -125,12 +164,22 @@ export class Host {
       onUnrecoverable: exit('unrecoverable'),
     });
     const alarm = new HistoryAlarm({ self: info, settingsFile: 'cluster.yml', replica, transport, now });
-    this.process = { replica, transport, store, alarm };
-    await replica.start();
+    const finish = () => {
+      this.loading = undefined;
+      this.process = { replica, transport, store, alarm };
+      return replica.start();
+    };
+    if (loadTicks > 0 && stored.lastIndex > 0) this.loading = { ticks: loadTicks, transport, finish };
+    else await finish();
   }
 
   async stop(how: 'cleanly' | 'by a power failure' = 'cleanly'): Promise<void> {
-    const { process, directory } = this;
+    const { process, directory, loading } = this;
+    if (loading) {
+      this.loading = undefined;
+      directory.disk = directory.disk.crash();
+      await loading.transport.stop();
+    }
     if (!process) return;
     this.observe();
     if (how === 'cleanly') {
@@ -195,6 +244,7 @@ export class World {
   async tick(ticks = 1): Promise<void> {
     for (let done = 0; done < ticks; done++) {
       vi.advanceTimersByTime(tickMs);
+      for (const { loading } of this.hosts) if (loading && --loading.ticks === 0) await loading.finish();
       for (const { process } of this.hosts) {
         process?.replica.tick();
         process?.alarm.update();

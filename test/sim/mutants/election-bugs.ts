@@ -174,8 +174,8 @@ export const electionBugs: readonly Mutant[] = [
     edits: [
       {
         file: 'src/replica/consensus.ts',
-        find: 'if (this.firstContact.onConnected(peer, status.bootstrapped) && !this.cachedStatus.recovering) {',
-        replace: 'if (this.firstContact.onConnected(peer, status.bootstrapped) && false) {',
+        find: 'if (this.firstContact.onConnected(peer, provesCluster(status)) && !this.cachedStatus.recovering) {',
+        replace: 'if (this.firstContact.onConnected(peer, provesCluster(status)) && false) {',
       },
     ],
     seeds: 300,
