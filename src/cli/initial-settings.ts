@@ -1,9 +1,12 @@
 /** Generates the initial settings from the package's cluster.yml, and keeps its comments. */
 
 import { readFileSync, writeFileSync } from 'node:fs';
+import { readdir } from 'node:fs/promises';
+import path from 'node:path';
 import { parseDocument } from 'yaml';
 import { packageFile } from '../base/package.js';
 import { describeFileError } from '../base/system/file-errors.js';
+import { loadSettings } from '../member/settings/settings.js';
 import { CommandError, CommandExit } from '../terminal/exit-codes.js';
 
 export interface InitialSettings {
@@ -16,7 +19,7 @@ export interface InitialSettings {
 export const defaultSettings: InitialSettings = { cluster: 'quorate', members: 3, port: 7101 };
 export const peerPortOffset = 100;
 
-export function settingsText({ cluster, members, port }: InitialSettings): string {
+export function settingsText({ cluster, members, port }: InitialSettings, data?: string): string {
   const document = parseDocument(readFileSync(packageFile('cluster.yml'), 'utf8'));
   const member = (i: number) => ({
     name: `n${i + 1}`,
@@ -24,11 +27,27 @@ export function settingsText({ cluster, members, port }: InitialSettings): strin
     peer: `127.0.0.1:${port + peerPortOffset + i}`,
   });
   document.set('cluster', cluster);
+  if (data !== undefined) document.set('data', data);
   document.set(
     'members',
     Array.from({ length: members }, (_, i) => member(i)),
   );
   return document.toString();
+}
+
+/** Returns a data directory named after the file, if another settings file in its folder uses the default one. */
+export async function separateDataFor(file: string): Promise<string | undefined> {
+  const { dir: folder, name } = path.parse(path.resolve(file));
+  const usesDefault = (other: string): boolean => {
+    try {
+      return loadSettings(path.join(folder, other)).directory === path.join(folder, 'data');
+    } catch {
+      return false;
+    }
+  };
+  // Writing the file reports an unusable folder.
+  const names = await readdir(folder).catch(() => []);
+  return names.some((each) => /\.ya?ml$/.test(each) && usesDefault(each)) ? `data-${name}` : undefined;
 }
 
 /** Never overwrites an existing settings file, because its members may have data. */

@@ -2,6 +2,8 @@
 
 import { present } from '../base/assert.js';
 import { ExitCode, FatalError, isDenial, QuorateError } from '../base/errors.js';
+import { replaceCommand } from '../base/text/history-advice.js';
+import { lostQuorumAdvice } from '../base/text/lost-quorum.js';
 import { errorMessage } from '../base/thrown.js';
 import { type ClusterMember, type ConnectOptions, connect, type QuorateClient } from '../client/index.js';
 import type { JoinResult } from '../member/open-member.js';
@@ -116,6 +118,7 @@ export async function assertNotRunning(
 function hintFor(error: unknown): string {
   if (!(error instanceof QuorateError)) return '';
   if (isDenial(error.reason)) return tokenHint;
+  if (error.reason === 'NO_QUORUM') return `; ${lostQuorumAdvice}`;
   return /self.signed|unable to (verify|get)|signature failure/.test(error.message) ? authorityHint : '';
 }
 
@@ -126,9 +129,9 @@ function otherClusterError({ name }: Newcomer): FatalError {
   );
 }
 
-function emptyVoterError({ name, clientAddress, peerAddress }: Newcomer): FatalError {
+function emptyVoterError(newcomer: Newcomer): FatalError {
   return new FatalError(
-    `${name} is a voter, but its data directory is empty, so it may have lost a vote that it cast. Replace it: quorate cluster replace ${name} ${name} --client ${clientAddress} --peer ${peerAddress}; then start it again`,
+    `${newcomer.name} is a voter, but its data directory is empty, so it may have lost a vote that it cast. Replace it: ${replaceCommand(newcomer)}; then start it again. That needs a quorum: ${lostQuorumAdvice}`,
     ExitCode.DATA,
   );
 }

@@ -4,13 +4,13 @@ import type { Component } from '../base/components.js';
 import { namesText } from '../base/conditions/text.js';
 import type { MemberId } from '../base/ids.js';
 import { limits } from '../base/limits.js';
-import { joinCommand, renameAdvice, restoreSteps, twoClustersGuide } from '../base/text/history-advice.js';
-import { shellWord } from '../base/text/shell-word.js';
+import { twoClustersGuide } from '../base/text/history-advice.js';
 import type { MemberReplica } from '../replica/replica.js';
 import type { GrpcTransport, OtherMember } from '../replica/transport/grpc.js';
 import type { History } from '../replica/transport/history.js';
 import type { Summary } from '../replica/transport/summary.js';
 import type { MemberInfo } from '../replica/types.js';
+import { stayingOutMessage } from './staying-out.js';
 
 /** A rejected member calls again every second, so one that has been silent for this long is gone. */
 const silenceMs = 5_000;
@@ -45,9 +45,12 @@ export function summaryOf({ replica, transport, self }: Pick<Context, 'replica' 
     name: memberName,
     clientAddress: self.clientAddress,
     members: members.flatMap(({ name }) => name || []).sort(),
+    memberIds: members.map(({ id }) => id),
+    learners: members.flatMap(({ name, learner }) => (learner && name) || []),
     revision: machine.revision,
     hasQuorum: replica.status().leader !== undefined || 2 * intact.length > voters.length,
     isRestored: machine.era.restoreId !== undefined,
+    restoreId: machine.era.restoreId,
   };
 }
 
@@ -84,7 +87,7 @@ export class HistoryAlarm implements Component {
     const own = { names: [self.name, ...peers].sort(), history, summary: summaryOf(this.context) };
     const groups = groupBy(
       [...this.sightings.values()],
-      (each) => `${labelOf(each.history)} ${each.summary?.isRestored}`,
+      (each) => `${labelOf(each.history, each.summary)} ${each.summary?.isRestored}`,
     );
     const others = [...groups.values()].map((group): Side => {
       const [first] = group.toSorted((a, b) => (b.summary?.revision ?? 0) - (a.summary?.revision ?? 0));
@@ -94,23 +97,11 @@ export class HistoryAlarm implements Component {
     return [own, ...others];
   }
 
-  /** Returns why a member without data does not bootstrap, if that needs a person. */
   private stayingOutMessage(): string | undefined {
     const { replica, transport, self, settingsFile: file } = this.context;
     if (file === undefined || replica.bootstrapped) return undefined;
-    const start = `${self.name} has no data, and does not start a new cluster, because`;
-    for (const [id, { cause, status, summary }] of transport.bootstrap.objections) {
-      const peer = replica.members.find((each) => each.id === id);
-      if (peer && cause === 'addressee')
-        return `${start} ${peer.name}'s address ${peer.peerAddress} belongs to ${summary?.name ?? 'another member'}, which has data. Correct the names and addresses in ${file}; a member cannot be renamed`;
-      if (!peer || cause !== 'sender') continue;
-      if (status?.bootstrapped === false)
-        return `${start} the settings of ${peer.name} do not list ${self.name}. Start all members with the same list`;
-      const unlisted = summary?.members.filter((name) => !replica.members.some((each) => each.name === name)) ?? [];
-      const members = summary ? ` of ${namesText(summary.members)}` : '';
-      return `${start} ${peer.name} already belongs to a cluster${members}, which does not know this member. Editing ${file} does not add a member. ${renameAdvice(unlisted)}To add ${self.name}, stop it, and start it once with "${joinCommand(self, file, peer.clientAddress)}"`;
-    }
-    return undefined;
+    const { memberId: id, members: listed } = replica;
+    return stayingOutMessage({ self: { ...self, id }, file, listed, gate: transport.bootstrap });
   }
 
   private nameOf(id: MemberId): string {
@@ -118,38 +109,22 @@ export class HistoryAlarm implements Component {
   }
 }
 
+/** The steps depend on how the members are deployed, so they are in the manual. */
 function twoClustersMessage(unordered: readonly Side[]): string {
   const sides = unordered.toSorted((a, b) => a.names.join().localeCompare(b.names.join()));
-  return [
-    `these members have the data of different clusters with the same name, so they do not connect: ${sides.map(describe).join('; ')}`,
-    'Nothing was deleted. If a peer address is wrong, correct it',
-    'Otherwise choose a side, which need not be the larger one; "quorate backup save COPY --endpoints ADDRESS" saves and summarizes its data',
-    ...sides.map((side) => remedyFor(side, sides)),
-    `See ${twoClustersGuide}`,
-  ].join('. ');
+  return `these members have the data of different clusters with the same name: ${sides.map(describe).join('; ')}. Keep all data directories until you have chosen a side: see ${twoClustersGuide}`;
 }
 
 function describe({ names, history, summary }: Side): string {
   const subject = `${namesText(names)} ${names.length === 1 ? 'has' : 'have'}`;
   if (!summary) return `${subject} data from an earlier version`;
-  const { members, revision, isRestored, clientAddress } = summary;
+  const { members, revision, isRestored, hasQuorum, clientAddress } = summary;
   const data = `${isRestored ? 'a restored backup' : 'a cluster'} of ${namesText(members)}`;
-  return `${subject} ${data} (${labelOf(history)}, revision ${revision}, at ${clientAddress})`;
+  const quorum = hasQuorum ? 'has a quorum' : 'has no quorum';
+  return `${subject} ${data} (${labelOf(history, summary)}, revision ${revision}, ${quorum}, at ${clientAddress})`;
 }
 
-function labelOf(history: History | undefined): string {
+function labelOf(history: History | undefined, summary: Summary | undefined): string {
+  if (summary?.restoreId) return `restore ${summary.restoreId.toString(16)}`;
   return history?.id ? `history ${history.id.toString(16)}` : `lineage ${(history?.lineage ?? 0).toString(16)}`;
-}
-
-/** Members with empty directories can only catch up from a side that has a quorum without them. */
-function remedyFor(kept: Side, sides: readonly Side[]): string {
-  const start = `To keep the data of ${namesText(kept.names)}`;
-  if (!kept.summary?.hasQuorum) {
-    const endpoint = shellWord(kept.summary?.clientAddress ?? 'ADDRESS');
-    return `${start}, run "quorate backup save FILE --endpoints ${endpoint}", stop all members, ${restoreSteps}`;
-  }
-  const others = sides.flatMap((side) => (side === kept ? [] : side.names));
-  const steps =
-    others.length === 1 ? 'its data directory aside, and start it' : 'their data directories aside, and start them';
-  return `${start}, stop ${others.join(', ')}, move ${steps} again`;
 }

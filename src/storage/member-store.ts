@@ -38,7 +38,7 @@ export async function openStore(
     const aside = await quarantine(error, identity.memberName);
     log.warn(
       { directory: aside },
-      `${error.what}: moved the data directory to ${aside}; ${identity.memberName} will start empty and catch up from the others; delete ${aside} once it has recovered`,
+      `${error.what}: moved the data directory to ${aside}; ${identity.memberName} will start empty, and catch up from the others or, if it once joined the cluster, log how to replace it; delete ${aside} once it has recovered`,
     );
   }
   const emptyStore = new LevelStore(directory, { ...options, lost: await lossOf(directory) });

@@ -1,11 +1,12 @@
 /**
- * Mistakes that let two clusters of one name meet. Each test does what the printed advice says, word for word. The
- * manual repeats that advice under "Two clusters have met".
+ * Mistakes that let two clusters of one name meet. Each test does what the printed advice says, word for word, or
+ * what the manual says under "Two clusters have met".
  */
 import { mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { ExitCode } from '../../src/base/errors.js';
+import { twoClustersGuide } from '../../src/base/text/history-advice.js';
 import { TestCluster } from '../support/cluster.js';
 import { quorate, start } from '../support/command.js';
 import { expectEqualStates } from '../support/equal-states.js';
@@ -72,10 +73,19 @@ async function follow(cluster: TestCluster, steps: string): Promise<void> {
   }
 }
 
-/** Follows the advice in the alarm of `name` for keeping the data of `side`, once it names the expected first step. */
-async function keep(cluster: TestCluster, name: string, side: string, firstStep: string): Promise<void> {
-  const [, steps = ''] = await alarmOf(cluster, name, new RegExp(`To keep the data of ${side}, (${firstStep}.*?)\\. `));
-  await follow(cluster, steps);
+/** Follows the manual's steps for keeping `side`, which depend on whether the alarm of `name` shows it with a quorum. */
+async function keep(cluster: TestCluster, name: string, side: string, quorum: 'a' | 'no'): Promise<void> {
+  const facts = new RegExp(
+    `[:;] ${side} ha(?:s|ve) [^(]+\\([^)]+, has ${quorum} quorum, at ([^)]+)\\).*${twoClustersGuide}$`,
+  );
+  const [, address] = await alarmOf(cluster, name, facts);
+  const others = namesOf(cluster).filter((each) => !side.includes(each));
+  await follow(
+    cluster,
+    quorum === 'a'
+      ? `stop ${others.join(', ')}, move their data directories aside, and start them again`
+      : `run "quorate backup save FILE --endpoints ${address}", stop all members, move all data directories aside, run "quorate backup restore FILE", and start the members`,
+  );
 }
 
 /** Runs a printed command that starts a member, and returns a function that stops it. */
@@ -129,7 +139,7 @@ it('members that were added to the file start first: both clusters keep their da
   expect(await cluster.pinned('n1').config.get('prod/new')).toBeUndefined();
   expect(cluster.output('n1')).toContain("lists n1, n2 and n3, but the cluster's members are n1, and editing the file");
 
-  await keep(cluster, 'n3', 'n1', 'stop n2, n3');
+  await keep(cluster, 'n3', 'n1', 'a');
   await joinAsAdvised(cluster, ['n2', 'n3']);
   await expectHealthy(cluster);
 });
@@ -147,6 +157,14 @@ it('"quorate up" starts nothing after that edit, and runs all members once they 
     up.signal('SIGTERM');
     await up.ended();
   });
+  await expectHealthy(cluster);
+
+  up.signal('SIGTERM');
+  await up.ended();
+  for (const name of ['n2', 'n3']) await cluster.removeData(name);
+  const again = await quorate(cluster, 'up');
+  expect([again.code, again.output]).toEqual([ExitCode.DATA, '']);
+  await follow(cluster, /To continue with the data of n1, (.*)/.exec(again.errors)?.[1] ?? '');
   await expectHealthy(cluster);
 });
 
@@ -175,9 +193,7 @@ it('two lost directories start first: the survivor keeps its data, and becomes t
   for (const name of ['n1', 'n2']) cluster.boot(name);
   await cluster.pinned('n1').config.put('prod/new', 'other', patiently);
   cluster.boot('n3');
-  const [, address = '', inspect = ''] = await alarmOf(cluster, 'n1', /n3 has .* at ([^)]+)\).*; "(quorate [^"]+)"/);
-  await follow(cluster, `run "${inspect.replace('ADDRESS', address)}"`);
-  await keep(cluster, 'n1', 'n3', 'run');
+  await keep(cluster, 'n1', 'n3', 'no');
   await expectHealthy(cluster);
 });
 
@@ -232,7 +248,7 @@ it("staging's directory in production stays out, until it is moved aside", async
   production.boot('n3');
   await alarmOf(production, 'n1', /n1 and n2 have .*; n3 has /);
   await production.client('n1', 'n2').config.put('prod/more', 'works', patiently);
-  await keep(production, 'n3', 'n1 and n2', 'stop n3');
+  await keep(production, 'n3', 'n1 and n2', 'a');
   await expectHealthy(production);
   expect(await production.client().config.get('staging/x')).toBeUndefined();
 });
@@ -253,7 +269,7 @@ it('a restore on one member is reported as such, and the healthy members can be 
   expect(doctor.output).toContain('alarm history');
   expect(doctor.output).not.toContain('peer ports');
 
-  await keep(cluster, 'n1', 'n1 and n2', 'stop n3');
+  await keep(cluster, 'n1', 'n1 and n2', 'a');
   await expectHealthy(cluster);
   expect((await cluster.pinned('n3').config.get('prod/later'))?.text()).toBe('kept too');
 });

@@ -50,7 +50,7 @@ export function start(cluster: TestCluster, ...line: string[]): RunningCommand {
 
 export function startWith(
   nodeOptions: readonly string[],
-  { directory, endpoints }: TestCluster,
+  { directory, endpoints }: Pick<TestCluster, 'directory' | 'endpoints'>,
   ...line: string[]
 ): RunningCommand {
   const child = spawn(process.execPath, [...nodeOptions, main, ...line], {

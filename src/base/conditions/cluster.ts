@@ -2,6 +2,7 @@
 import { groupBy } from '../collections/group-by.js';
 import { limits } from '../limits.js';
 import { utcText } from '../text/instant.js';
+import { noQuorumRemedy } from '../text/lost-quorum.js';
 import { formatSize } from '../text/size.js';
 import type { Occurrence } from './condition.js';
 import { type MemberFacts, type MemberReportFacts, quotaWarning } from './members.js';
@@ -33,7 +34,7 @@ export function noQuorum({ hasQuorum }: ClusterFacts): Occurrence[] {
       subject: 'cluster',
       title: 'The cluster has no quorum',
       message: 'the cluster has no quorum: writes fail, and reads may be stale',
-      remedy: 'a majority of the members must be running and able to reach each other',
+      remedy: noQuorumRemedy,
     },
   ];
 }

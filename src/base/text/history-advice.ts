@@ -15,8 +15,11 @@ export function joinCommand({ name, clientAddress, peerAddress }: Addresses, fil
   return ['quorate member --name', ...[name, ...options].map(shellWord)].join(' ');
 }
 
-/** Returns the steps that turn a backup into the only cluster. */
-export const restoreSteps = 'move all data directories aside, run "quorate backup restore FILE", and start the members';
+/** Returns the command that gives a voter which has lost its data a new identity, under its name and addresses. */
+export function replaceCommand({ name, clientAddress, peerAddress }: Addresses, ...options: string[]): string {
+  const words = [name, name, '--client', clientAddress, '--peer', peerAddress, ...options];
+  return ['quorate cluster replace', ...words.map(shellWord)].join(' ');
+}
 
 /** Returns a sentence and a space if the settings no longer list these members of the cluster, and otherwise nothing. */
 export function renameAdvice(unlisted: readonly string[]): string {

@@ -9,6 +9,7 @@ import {
   defaultSettings,
   type InitialSettings,
   peerPortOffset,
+  separateDataFor,
   settingsText,
   writeSettings,
 } from '../initial-settings.js';
@@ -29,13 +30,13 @@ Examples:
   quorate init
   quorate init --cluster staging --members 1 --port 8101 --settings staging.yml`,
     )
-    .action((options: InitialSettings, self: Command) => {
+    .action(async (options: InitialSettings, self: Command) => {
       const { cluster, members } = options;
       if (members > 7) throw new CommandError('a cluster can have at most 7 members', CommandExit.USAGE);
       if (options.port + peerPortOffset + members > 65_536)
         throw new CommandError('--port is too high: the peer ports would exceed 65535', CommandExit.USAGE);
       const file = settingsFileOf(self);
-      writeSettings(file, settingsText(options));
+      writeSettings(file, settingsText(options, await separateDataFor(file)));
       const named = file === defaultSettingsFile ? '' : ` --settings ${shellWord(file)}`;
       printResult(
         terminal,

@@ -3,6 +3,7 @@ import { type Command, Option } from 'commander';
 import type { Severity } from '../../base/conditions/condition.js';
 import { isListedIn } from '../../base/conditions/table.js';
 import { namesText } from '../../base/conditions/text.js';
+import { lostQuorumAdvice } from '../../base/text/lost-quorum.js';
 import {
   callCommand,
   callSettings,
@@ -71,7 +72,7 @@ Examples:
           : members.find(({ failure }) => failure)?.failure;
         const message =
           cause === undefined
-            ? 'no majority of the members agrees on a leader'
+            ? `no majority of the members agrees on a leader; ${lostQuorumAdvice}`
             : `no member responds: ${causeIn(cause)}`;
         throw new CommandError(message, CommandExit.UNAVAILABLE);
       }

@@ -1,6 +1,7 @@
 /** Diagnoses running members from their status. Version 0.1.0 omits some fields, which then read as 0. */
 import { isStarved } from '../../base/cpu-shortage.js';
 import { packageVersion } from '../../base/package.js';
+import { noQuorumRemedy } from '../../base/text/lost-quorum.js';
 import type { MemberStatus } from '../../client/index.js';
 import {
   hasHistoryAlarm,
@@ -42,9 +43,7 @@ export function examineCluster(members: readonly MemberView[], requiresTls = fal
       'cluster',
       stateOf(false, !leader),
       found,
-      mayHaveLeader
-        ? 'the cluster may still be serving requests: try again with a longer --timeout'
-        : 'a majority of the members must be running and able to reach each other',
+      mayHaveLeader ? 'the cluster may still be serving requests: try again with a longer --timeout' : noQuorumRemedy,
     ),
     ...checkVersions(responding),
     // The alarm of a member that has stepped aside says why it does not respond.

@@ -5,7 +5,7 @@
 import { readdir, stat } from 'node:fs/promises';
 import path from 'node:path';
 import { ExitCode, FatalError } from '../../base/errors.js';
-import { joinCommand, renameAdvice, restoreSteps, twoClustersGuide } from '../../base/text/history-advice.js';
+import { joinCommand, renameAdvice, twoClustersGuide } from '../../base/text/history-advice.js';
 import { shellWord } from '../../base/text/shell-word.js';
 import { namesOf, neverJoined } from '../../member/ignored-edits.js';
 import type { Label } from '../../member/repair/label.js';
@@ -48,7 +48,9 @@ export async function assertOneCluster({ members, file }: Settings, terminal: Te
     const unlisted = records.flatMap(({ name }) => (members.some((each) => each.name === name) ? [] : name));
     throw unknownMembersError(unknown, unlisted, newest, file);
   }
-  if (2 * empty.filter(({ id }) => voters.includes(id)).length > members.length) throw lostError(empty, newest);
+  // A member that has joined has another ID than the one in the settings.
+  const lost = empty.filter(({ name }) => records.some((each) => each.name === name && voters.includes(each.id)));
+  if (2 * lost.length > voters.length) throw lostError(lost, newest, file);
 }
 
 /** A directory is named after its member, so renaming all members leaves their data behind. */
@@ -100,9 +102,9 @@ function unknownMembersError(
   );
 }
 
-function lostError(empty: readonly MemberSettings[], { name, dataDirectory }: Holder): FatalError {
+function lostError(empty: readonly MemberSettings[], { name, dataDirectory }: Holder, file: string): FatalError {
   return new FatalError(
-    `the data directories of ${namesOf(empty)} are empty, so no majority has the data of ${name}. Nothing was started. Put them back if you have a copy. To continue with the data of ${name}, run "quorate data rescue ${shellWord(dataDirectory)} FILE", ${restoreSteps}`,
+    `the data directories of ${namesOf(empty)} are empty, so no majority has the data of ${name}. Nothing was started. Put them back if you have a copy. To continue with the data of ${name}, run "quorate data rescue ${shellWord(dataDirectory)} FILE", move all data directories aside, run "quorate backup restore FILE --settings ${shellWord(file)}", and start the members`,
     ExitCode.DATA,
   );
 }

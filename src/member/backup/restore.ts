@@ -90,7 +90,7 @@ export async function restoreSnapshot({
     const directory = directoryOf(member, data);
     return { member, directory, staging: stagingPath(directory) };
   });
-  for (const { directory } of targets) await assertEmpty(directory);
+  for (const { directory } of targets) await assertEmpty(directory, isDrill ? drillAdvice(settings) : restoreAdvice);
   const survey = new OutboundSurvey();
   const revived = new RevivedSurvey();
   let era = noEra;
@@ -140,14 +140,22 @@ function stagingPath(directory: string): string {
   return `${directory}.restoring-${uniqueSuffix()}`;
 }
 
-async function assertEmpty(directory: string): Promise<void> {
+const restoreAdvice =
+  'stop its member and move it aside, or choose another location with --data. A restore starts a new cluster, so every member needs one. To repair one member beside a healthy majority, restart it with an empty directory instead';
+
+/** The directory is likely to be the original's, which must keep running. */
+function drillAdvice({ file }: Settings): string {
+  return `give the drill copy its own, such as "data: drill-data" in ${file}`;
+}
+
+async function assertEmpty(directory: string, advice: string): Promise<void> {
   const names = await readdir(directory).catch((error: NodeJS.ErrnoException) => {
     if (error.code === 'ENOENT') return [];
     throw fileFailure(directory, 'write', error);
   });
   if (names.length === 0) return;
   throw new FatalError(
-    `data directory ${directory} is not empty: a snapshot can only be restored into an empty directory; stop its member and move it aside, or choose another location with --data. A restore starts a new cluster, so every member needs one. To repair one member beside a healthy majority, restart it with an empty directory instead`,
+    `data directory ${directory} is not empty: a snapshot can only be restored into an empty directory; ${advice}`,
     ExitCode.DATA,
   );
 }

@@ -44,7 +44,7 @@ export interface GrpcTransportOptions {
   /** True if this member has no data, and cannot know whether the cluster in its settings already exists. */
   readonly waitsToBootstrap?: boolean;
   readonly restore?: RestoreState;
-  /** Called with all peers that reject this member because they were restored from a backup and it was not. */
+  /** Called with the peers that reject this member because they share a restore of a backup that it was not part of. */
   readonly onSuperseded?: (peers: ReadonlySet<MemberId>) => void;
   /** Describes this member to the peers that it cannot connect to. */
   readonly summary?: () => Summary;
@@ -78,7 +78,8 @@ export class GrpcTransport implements Transport {
   private readonly guests = new Set<MemberId>();
 
   private readonly restore: RestoreFence;
-  private readonly supersededBy = new Set<MemberId>();
+  /** The restore ID of each such peer. Undefined if its version does not report it. */
+  private readonly supersededBy = new Map<MemberId, number | undefined>();
   private level: number = since.first;
 
   constructor(private readonly options: GrpcTransportOptions) {
@@ -167,7 +168,7 @@ export class GrpcTransport implements Transport {
   }
 
   private eventsOf({ id, name }: PeerAddress, handlers: TransportHandlers): LinkEvents {
-    const { lastRun, onOutdated, onDuplicate, onSuperseded } = this.options;
+    const { lastRun, onOutdated, onDuplicate } = this.options;
     return {
       onConnected: (peer, peerStatus) => {
         this.supersededBy.delete(peer);
@@ -175,9 +176,11 @@ export class GrpcTransport implements Transport {
         handlers.onConnected(peer, peerStatus);
       },
       onRefused: (refusal) => this.onRefused(id, refusal, handlers),
-      onSuperseded: () => onSuperseded?.(this.supersededBy.add(id)),
+      onSuperseded: () => this.onSuperseded(id),
       onDisconnected: (peer, refused) => handlers.onDisconnected(peer, refused),
-      onRemoved: () => handlers.onRemoved?.(),
+      onRemoved: () => {
+        if (!this.mayHaveBeenSuccessor(id)) handlers.onRemoved?.();
+      },
       onFirstAccepted: (seen) => {
         this.wasAccepted = true;
         if (!lastRun || !seen || !isOutdated(lastRun, seen)) return true;
@@ -198,6 +201,25 @@ export class GrpcTransport implements Transport {
     const own = this.options.peerStatus().history;
     if (isCommitted(history) && !isCommitted(own) && !mayExchange(own, history)) handlers.onOtherHistory?.();
     else if (cause === 'history' || cause === 'restore') this.options.onOtherCluster?.({ id, history, summary });
+  }
+
+  private onSuperseded(id: MemberId): void {
+    const restoreId = this.links.get(id)?.refusal?.summary?.restoreId;
+    // If this member was restored too, each host may have made a restore of its own.
+    if (restoreId === undefined && this.restore.id !== undefined) return;
+    this.supersededBy.set(id, restoreId);
+    const together = [...this.supersededBy].flatMap(([peer, each]) => (each === restoreId ? peer : []));
+    this.options.onSuperseded?.(new Set(together));
+  }
+
+  /**
+   * A listed member without data takes the ID that its name gives. If the peer has removed that ID but still has the
+   * name, the lost directory may be that of the member which replaced it.
+   */
+  private mayHaveBeenSuccessor(peer: MemberId): boolean {
+    const { self, waitsToBootstrap = false, peerStatus } = this.options;
+    const names = this.links.get(peer)?.refusal?.summary?.members ?? [];
+    return waitsToBootstrap && !peerStatus().bootstrapped && names.includes(self.name);
   }
 
   private forget(id: MemberId): void {

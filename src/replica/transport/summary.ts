@@ -8,9 +8,14 @@ export interface Summary {
   readonly clientAddress: string;
   /** The names in its membership. */
   readonly members: readonly string[];
+  /** The IDs in its membership. A member that has joined has another ID than the one that its name gives. */
+  readonly memberIds?: readonly number[];
+  readonly learners?: readonly string[];
   readonly revision: number;
   readonly hasQuorum: boolean;
   readonly isRestored: boolean;
+  /** Version 0.9.0 sends neither this, nor `memberIds` and `learners`. */
+  readonly restoreId?: number | undefined;
 }
 
 const SUMMARY = 'quorate-summary';
@@ -23,7 +28,8 @@ export function summaryMetadata(summary: Summary | undefined): Record<string, st
 
 /** Returns undefined if there is none, or if it is malformed. */
 export function parseSummary(metadata: Metadata): Summary | undefined {
-  const { name, clientAddress, members, revision, hasQuorum, isRestored } = fieldsIn(metadata);
+  const { name, clientAddress, members, revision, hasQuorum, isRestored, memberIds, learners, restoreId } =
+    fieldsIn(metadata);
   if (!isWord(name) || !isWord(clientAddress) || !parseAddress(clientAddress)) return undefined;
   if (!Array.isArray(members) || typeof revision !== 'number') return undefined;
   const names = members.slice(0, limits.members).filter(isWord);
@@ -34,6 +40,9 @@ export function parseSummary(metadata: Metadata): Summary | undefined {
     revision,
     hasQuorum: hasQuorum === true,
     isRestored: isRestored === true,
+    ...(Array.isArray(memberIds) && { memberIds: memberIds.slice(0, limits.members).filter(isId) }),
+    ...(Array.isArray(learners) && { learners: learners.slice(0, limits.members).filter(isWord) }),
+    ...(isId(restoreId) && { restoreId }),
   };
 }
 
@@ -44,6 +53,10 @@ function fieldsIn(metadata: Metadata): Record<string, unknown> {
   } catch {
     return {};
   }
+}
+
+function isId(value: unknown): value is number {
+  return Number.isSafeInteger(value);
 }
 
 function isWord(value: unknown): value is string {

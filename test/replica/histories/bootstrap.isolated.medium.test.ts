@@ -136,12 +136,44 @@ it('a sole member does not bootstrap while a cluster calls it under another ID',
   await n2.start();
   await world.written(n2);
   expect(await n1.join(n2)).toBe(true);
+  await world.until('both vote', () => n2.replica?.members.every(({ learner }) => !learner));
   await world.written(n1);
   await n1.stop();
   n1.directory = new Directory('n1');
   await n1.start();
   await world.tick(15 * electionTicks);
   expect(n1.replica?.status().term).toBe(0);
+  expect(n1.alarm).toContain('n2 has that cluster');
+});
+
+it('a listed member that replaced its namesake and is empty again is not told that it was removed', async () => {
+  const [n1, n2, n3] = await three('a');
+  await start(n1, n2, n3);
+  await world.written(n1);
+  await n3.stop();
+  await world.written(n1);
+  expect(await n3.join(n1, n3.info.id)).toBe(true);
+  await world.until('it has taken over', () => n1.replica?.members.length === 3);
+  await world.written(n3);
+  await n3.stop();
+  n3.directory = new Directory('n3');
+  await n3.start();
+  await world.until('it names the command', () => n3.exit ?? n3.alarm?.includes('quorate cluster replace n3 n3'));
+  expect(n3.exit).toBeUndefined();
+});
+
+it('a listed learner that has lost its directory is told to join again, because only voters are replaced', async () => {
+  const [n1, n2] = await three('a', 1);
+  await n1.start();
+  await world.written(n1);
+  const { name, clientAddress, peerAddress } = n2.info;
+  const added = { kind: 'add', name, clientAddress, peerAddress, promote: false, replaces: undefined } as const;
+  void n1.replica?.changeMembership(added, performance.now() + 5_000);
+  await world.written(n1);
+  n2.list = [n1, n2];
+  await n2.start();
+  await world.until('it names the command', () => n2.alarm);
+  expect(n2.alarm).toMatch(/elsewhere, stop n2, and start it once with "quorate member --name n2 .* --join /);
 });
 
 it.each(['before', 'after'])(

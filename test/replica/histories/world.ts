@@ -47,7 +47,7 @@ export class Directory {
   }
 }
 
-export type Exit = 'outdated' | 'duplicate' | 'unrecoverable';
+export type Exit = 'outdated' | 'duplicate' | 'unrecoverable' | 'removed';
 
 interface StartOptions {
   /** How long it takes to load the data, if there is any. */
@@ -162,6 +162,7 @@ export class Host {
       log: silentLog,
       onFatal,
       onUnrecoverable: exit('unrecoverable'),
+      onRemoved: exit('removed'),
     });
     const alarm = new HistoryAlarm({ self: info, settingsFile: 'cluster.yml', replica, transport, now });
     const finish = () => {

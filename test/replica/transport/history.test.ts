@@ -91,6 +91,8 @@ it("a peer's summary cannot put other text into a message", () => {
   const parsed = (fields: object) => sent(Object.values(summaryMetadata({ ...summary, ...fields }))[0]);
   expect(parsed({})).toEqual(summary);
   expect(parsed({ members: ['n1', 'n2\x1b[2J', 7] })).toEqual(summary);
+  const added = parsed({ memberIds: [1, '2', 1.5], learners: ['n2', '$(id)'], restoreId: 'x' });
+  expect(added).toEqual({ ...summary, memberIds: [1], learners: ['n2'] });
   const malformed = [{ name: 'n1"; rm x' }, { clientAddress: '$(id):1' }, { revision: '3' }, { members: null }];
   expect([...malformed.map(parsed), ...['%', 'null', '{', undefined].map(sent)]).toEqual(Array(8).fill(undefined));
 });

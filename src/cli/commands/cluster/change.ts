@@ -1,6 +1,8 @@
 /** Commands that change the cluster membership. */
 import type { Command } from 'commander';
+import { QuorateError } from '../../../base/errors.js';
 import { type Address, formatAddress } from '../../../base/settings/address.js';
+import { lostQuorumAdvice } from '../../../base/text/lost-quorum.js';
 import { removedMemberAdvice } from '../../../base/text/removed-member.js';
 import { callCommand } from '../../../terminal/call.js';
 import { escapeControls } from '../../../terminal/output/table.js';
@@ -78,7 +80,7 @@ export function removeCommand(terminal: Terminal): Command {
     .addHelpText('after', '\nExample:\n  quorate cluster remove n3')
     .action((name: string, _options: object, command: Command) =>
       withClient(command, terminal, async ({ client, printResult }) => {
-        await client.cluster.removeMember(name);
+        await client.cluster.removeMember(name).catch(explainLostQuorum);
         printResult({ removed: name }, () => `${name} is removed`);
         adviseClients(terminal, `remove ${name} from`);
         advise(terminal, `on the host of ${name}:`);
@@ -100,7 +102,9 @@ Example:
     )
     .action((name: string, successor: string, options: Addresses, command: Command) =>
       withClient(command, terminal, async ({ client, printResult }) => {
-        const member = await client.cluster.replaceMember(name, { name: successor, ...formatAddresses(options) });
+        const member = await client.cluster
+          .replaceMember(name, { name: successor, ...formatAddresses(options) })
+          .catch(explainLostQuorum);
         printResult({ member, replaces: name }, () => `${successor} will replace ${name} once it has caught up`);
         adviseClients(terminal, `unless ${name} had the same address, put ${member.clientAddress} in its place in`);
         advise(terminal, `once the old ${name} is removed, on its host:`);
@@ -117,6 +121,13 @@ function adviseClients(terminal: Terminal, action: string): void {
   terminal.writeError(
     '  - TypeScript programs and agents do while they run, but need a current address when they restart',
   );
+}
+
+/** Removing or replacing the lost members is the first thing that an operator tries, and it needs a quorum too. */
+function explainLostQuorum(error: unknown): never {
+  if (error instanceof QuorateError && ['NO_QUORUM', 'OUTCOME_UNKNOWN', 'DEADLINE_EXCEEDED'].includes(error.reason))
+    error.message += `; ${lostQuorumAdvice}`;
+  throw error;
 }
 
 function advise(terminal: Terminal, heading: string): void {

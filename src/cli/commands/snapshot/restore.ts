@@ -1,4 +1,5 @@
 import type { Command } from 'commander';
+import { parseAddress } from '../../../base/settings/address.js';
 import { heapLimitFor, heapPerMember, maxStartupDataOf } from '../../../base/system/memory.js';
 import { joinSettings } from '../../../member/settings/join.js';
 import { loadJoinFile } from '../../../member/settings/join-file.js';
@@ -19,6 +20,13 @@ interface RestoreCommandOptions {
   readonly data?: string;
   readonly drill?: boolean;
   readonly attempt?: number;
+}
+
+const separateHostsWarning =
+  'warning: these directories form a cluster only with each other. Copy each to its host, or move them aside and restore with --name on every host';
+
+function spansHosts({ members }: Settings): boolean {
+  return new Set(members.map(({ peerAddress }) => parseAddress(peerAddress)?.host)).size > 1;
 }
 
 export function restoreCommand(terminal: Terminal): Command {
@@ -76,6 +84,8 @@ Examples:
           }),
         });
         warnOfSurplus(terminal, summary.surplus);
+        if (directories.length > 1 && data === undefined && spansHosts(loaded))
+          terminal.writeError(separateHostsWarning);
         const { revision } = summary.state;
         const document = {
           cluster: loaded.clusterName,
