@@ -39,10 +39,8 @@ export class BootstrapGate {
     const onEnd = () => {
       this.isWaiting = false;
       if (!this.isUndecided) return;
-      const { silent } = this;
-      const message = `no answer from ${namesText(silent)} for ${waitMs / 1000} s: a new cluster starts once a majority of the members is up`;
       if (this.links.size === 0) onAlone();
-      else if (silent.length > 0 && this.isOpen) this.log.warn({ silent }, message);
+      this.logOutcome(waitMs);
     };
     this.timers.push(
       setTimeout(() => this.logWait(waitMs), noticeMs),
@@ -95,5 +93,19 @@ export class BootstrapGate {
       { silent },
       `empty data directory: waiting up to ${waitMs / 1000} s for ${whom} before starting a new cluster`,
     );
+  }
+
+  private logOutcome(waitMs: number): void {
+    const { silent, links } = this;
+    const objecting = [...this.objections].flatMap(([id, { status }]) => (provesCluster(status) ? id : []));
+    const ids = new Set([...objecting, ...this.witnesses.map(({ from }) => from)]);
+    const awaited = [...ids].flatMap((id) => links.get(id)?.name ?? []);
+    if (awaited.length > 0)
+      this.log.warn({ awaited }, `the cluster already exists: waiting to catch up from ${namesText(awaited)}`);
+    else if (silent.length > 0 && this.isOpen)
+      this.log.warn(
+        { silent },
+        `no answer from ${namesText(silent)} for ${waitMs / 1000} s: a new cluster starts once a majority of the members is up`,
+      );
   }
 }

@@ -64,6 +64,7 @@ it.each([
   await n3.start({ loadTicks });
   await world.until('the two give up', () => [n1, n2].some(hasLeader) || (n1.exit && n2.exit), 500);
   expect([n1.exit, n2.exit, n3.exit, n3.alarm]).toEqual(['unrecoverable', 'unrecoverable', undefined, undefined]);
+  expect(n1.messages.at(-1)).toMatch(loadTicks > 0 ? /waiting to catch up from n3/ : /waiting up to 10 s for n3/);
 });
 
 it('two of three wait 10 s for the third, and log that', async () => {
