@@ -165,7 +165,9 @@ export class Authenticator {
   }
 
   private get isReplaying(): boolean {
-    const { leader, leaderContactAgeMs } = this.replica.status();
+    const { leader, leaderContactAgeMs, lag, outdatedMs } = this.replica.status();
+    // A member that was up to date and has fallen behind is cut off, and uses the permissions that it has.
+    if (lag && outdatedMs !== undefined) return false;
     return this.replica.staleSinceMs !== undefined && leader !== undefined && leaderContactAgeMs < limits.staleAfterMs;
   }
 

@@ -55,6 +55,11 @@ it.each([
         .catch(({ reason }) => reason);
     Object.assign(replica, { quorum: false, leader: 99, staleSinceMs: performance.now() });
     expect(await outcome()).toBe('MEMBER_STARTING');
+    // A member that has fallen behind is cut off as well, although it hears from the leader.
+    const lag = { isDisconnected: false, missesCommits: true };
+    const trailing = vi.spyOn(replica, 'status').mockReturnValue({ ...replica.status(), lag, outdatedMs: 6_000 });
+    expect(await outcome()).toBe(denial);
+    trailing.mockRestore();
     replica.loseLeader();
     expect(await outcome()).toBe(denial);
   },
