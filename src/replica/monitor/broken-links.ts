@@ -33,7 +33,11 @@ export class BrokenLinks {
 
   tick(): void {
     const { reports, members, reaches } = this.parts;
-    const broken = members.list.filter(({ id }) => !reaches(id) && reports.isRunning(id));
+    // Learners at different sites need no route to each other.
+    const isLearner = members.list.some(({ id, learner }) => learner && id === this.options.identity.memberId);
+    const broken = members.list.filter(
+      ({ id, learner }) => !(learner && isLearner) && !reaches(id) && reports.isRunning(id),
+    );
     if (broken.length + this.brokenMs.size === 0) return;
     this.brokenMs = new Map(broken.map(({ id }) => [id, (this.brokenMs.get(id) ?? 0) + this.options.tickMs]));
     this.updateAlarm(broken.filter(({ id }) => (this.brokenMs.get(id) ?? 0) > this.limitMs));

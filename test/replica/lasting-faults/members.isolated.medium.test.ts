@@ -80,6 +80,13 @@ it('a learner that hears nothing names no leader', async () => {
   expect(learner.running.status().leader).toBeUndefined();
 });
 
+it('learners need no link to each other', async () => {
+  const { scene, cluster } = await start();
+  cluster.cut(both(await cluster.addLearner(), await cluster.addLearner()))();
+  await scene.run(12_000);
+  expect(diagnose(cluster)).toEqual([]);
+});
+
 it('a follower that applies too slowly reports its age in the end', async () => {
   const { scene, cluster, a } = await start(1_000, 3_000, { bounds: { inflightAppends: 1, appendBytes: 1 } });
   a.stuckAt = () => true;
