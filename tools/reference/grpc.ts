@@ -14,7 +14,8 @@ export function grpcReference(): string {
     `Generate a client for any language from [${directory}](../../${directory}). Members also serve gRPC reflection\n` +
       'and `grpc.health.v1`. Failed calls carry a [reason](errors.md).',
     'For Go, run `protoc -I proto --go_out=. --go-grpc_out=. proto/quorate/v1/*.proto`, which writes the package\n' +
-      '`quoratev1` to `quorate/v1`. With `--java_out`, the classes are in `io.quorate.v1`.',
+      '`quoratev1` to `quorate/v1`. With `--java_out`, the classes are in `io.quorate.v1`. To decode errors, use\n' +
+      "your language's package for `google.rpc`, or generate both files in `proto/google/rpc`.",
     '## General rules',
     ...generalRules(),
     '## Services',

@@ -101,6 +101,9 @@ function parsed(name: string, pathOf: (name: string) => string): ParsedFile {
   // Well-known types, such as google/protobuf/any.proto, are built into protobufjs.
   const common = protobuf.common.get(name);
   if (common) return { name, package: 'google.protobuf', imports: [], root: protobuf.Root.fromJSON(common) };
-  const file = protobuf.parse(readFileSync(pathOf(name), 'utf8'), new protobuf.Root(), { keepCase: true });
-  return { name, package: file.package ?? '', imports: file.imports ?? [], root: file.root };
+  const text = readFileSync(pathOf(name), 'utf8');
+  // protobufjs does not report which imports are public.
+  const publicImports = Array.from(text.matchAll(/^import public "(.+)";/gm), ([, imported = '']) => imported);
+  const file = protobuf.parse(text, new protobuf.Root(), { keepCase: true });
+  return { name, package: file.package ?? '', imports: file.imports ?? [], publicImports, root: file.root };
 }

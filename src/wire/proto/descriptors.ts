@@ -10,6 +10,8 @@ export interface ParsedFile {
   readonly name: string;
   readonly package: string;
   readonly imports: readonly string[];
+  /** The imports that are marked `public`. */
+  readonly publicImports?: readonly string[];
   readonly root: protobuf.Root;
 }
 
@@ -48,6 +50,7 @@ export function fileDescriptor(file: ParsedFile, resolve: Resolve): object {
     name: file.name,
     package: file.package,
     dependency: file.imports,
+    publicDependency: file.publicImports?.map((name) => file.imports.indexOf(name)),
     messageType: typesOf(nested).map((type) => messageDescriptor(type, resolve)),
     enumType: enumsOf(nested).map(enumDescriptor),
     service: nested

@@ -133,7 +133,7 @@ describe.each(['v1', 'v1alpha'])('reflection %s', (version) => {
     ['a field', 'quorate.v1.Instance.metadata', 'quorate/v1/registry.proto'],
     ['a nested message', 'etcdserverpb.WatchCreateRequest.FilterType', 'etcd/rpc.proto'],
     ['an enum value', 'etcdserverpb.RangeRequest.NONE', 'etcd/rpc.proto'],
-    ['an error detail type', 'google.rpc.ErrorInfo', 'google/rpc/status.proto'],
+    ['an error detail type', 'google.rpc.ErrorInfo', 'google/rpc/error_details.proto'],
   ])('finds %s', async (_what, fileContainingSymbol, file) => {
     const [found] = await filesOf({ fileContainingSymbol });
     expect(found?.name).toBe(file);
