@@ -6,7 +6,8 @@ const source = 'src/base/errors.ts';
 
 const introduction = `A failed request returns a gRPC status with a code, a message and details. The details
 (\`grpc-status-details-bin\`, a \`google.rpc.Status\`) hold one \`google.rpc.ErrorInfo\` with the domain \`quorate\`, a
-reason and metadata. Branch on the code or the reason. Messages are for people and may change.
+reason and metadata. Branch on the code or the reason. Messages are for people and may change. So that an error
+fits the 4 KiB of headers that nginx accepts, a long message loses its middle, and so does metadata beyond 2 KB.
 
 A failed request changes nothing unless its row says otherwise. A write that is known to be committed never returns
 an error. The TypeScript client checks argument types before it sends a request, and throws a \`TypeError\` that names

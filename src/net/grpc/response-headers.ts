@@ -1,11 +1,10 @@
 /** Builds the header blocks of gRPC responses. */
 import { contentType, literal, literalOf, literals } from './header-writer.js';
 import { type CallStatus, OK } from './status.js';
+import { maxErrorBytes, percentEncodedBytes, shortened } from './status-message.js';
 
 const status200 = 0x88;
 const statusIndex = 8;
-/** Maximum length of an error message. Clients reject oversized headers and would report that error instead. */
-const maxDetailsLength = 2_048;
 
 /** The response headers that precede the first message. */
 export const responseHeaders = Buffer.concat([Buffer.of(status200), contentType]);
@@ -23,7 +22,7 @@ export function trailersOf(status: CallStatus, trailersOnly: boolean): Buffer {
   const parts: Buffer[] = trailersOnly ? [responseHeaders] : [];
   parts.push(literal('grpc-status', String(status.code)));
   if (status.details !== '')
-    parts.push(literal('grpc-message', percentEncoded(status.details.slice(0, maxDetailsLength))));
+    parts.push(literal('grpc-message', percentEncoded(shortened(status.details, maxErrorBytes, percentEncodedBytes))));
   for (const [name, value] of Object.entries(status.metadata ?? {}))
     parts.push(literal(name, value.toString(name.endsWith('-bin') ? 'base64' : 'latin1')));
   return Buffer.concat(parts);
