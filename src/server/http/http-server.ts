@@ -7,6 +7,7 @@ import type { OriginCheck } from '../../net/http/origin-check.js';
 import { targetOf } from '../../net/http/target.js';
 import { type Calls, internalError } from '../call/calls.js';
 import { Cors, respondToPreflight, setCorsHeaders } from './cors.js';
+import { rejectMisdirectedGrpc } from './misdirected-grpc.js';
 import { RequestQueue } from './request-queue.js';
 import { sendText } from './responses.js';
 import { type PathParams, Routes } from './routes.js';
@@ -179,7 +180,7 @@ export class HttpServer {
     if (found.kind === 'otherMethods') {
       response.setHeader('allow', found.methods.join(', '));
       sendText(response, 405, 'Method Not Allowed\n');
-    } else this.sendNotFound(path, response);
+    } else if (!rejectMisdirectedGrpc(request, path, response)) this.sendNotFound(path, response);
   }
 
   private sendNotFound(path: string, response: ServerResponse): void {
