@@ -9,6 +9,7 @@ import type { RaftStatus } from '../../core/raft/types.js';
 import type { Consensus } from '../consensus.js';
 import { electionMsOf, type ReplicaOptions } from '../options.js';
 import type { Lag } from '../types.js';
+import type { MemberReports } from './member-reports.js';
 
 /** A voter gives up on a silent leader by this time. A learner never campaigns, so Raft would name its leader forever. */
 const silentElections = 2;
@@ -18,6 +19,7 @@ const maxUnapplied = 256;
 interface Parts {
   readonly consensus: Pick<Consensus, 'raft'>;
   reaches(member: MemberId): boolean;
+  readonly reports: Pick<MemberReports, 'isUnheardBy'>;
   appliedIndex(): number;
 }
 
@@ -87,12 +89,13 @@ export class LeaderLag {
   }
 
   tick(): void {
-    const { consensus, reaches, appliedIndex } = this.parts;
+    const { consensus, appliedIndex } = this.parts;
     const { role, leader, leaderSilenceTicks } = consensus.raft.status();
     const heardLeader = this.isSilent(leaderSilenceTicks) ? undefined : leader;
     this.clock += this.options.tickMs;
     this.heardLeader = heardLeader;
-    if (heardLeader !== undefined) this.unreachedMs = reaches(heardLeader) ? 0 : this.unreachedMs + this.options.tickMs;
+    if (heardLeader !== undefined)
+      this.unreachedMs = this.reaches(heardLeader) ? 0 : this.unreachedMs + this.options.tickMs;
     if (role === 'leader') {
       this.unapplied = [];
       this.syncedAt = this.options.scheduler.now();
@@ -101,6 +104,11 @@ export class LeaderLag {
     this.applied = appliedIndex();
     this.dropApplied();
     this.isTrailing = this.trails();
+  }
+
+  /** A connection that drops packets can look open for long. A busy one delays reports too, but not the log. */
+  private reaches(leader: MemberId): boolean {
+    return this.parts.reaches(leader) && !(this.isTrailing && this.parts.reports.isUnheardBy(leader));
   }
 
   private isSilent(ticks: number): boolean {

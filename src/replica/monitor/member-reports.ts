@@ -119,6 +119,12 @@ export class MemberReports {
     return this.reports.has(peer) || [...this.reports.values()].some(({ heard }) => heard.includes(peer));
   }
 
+  /** Returns true if a peer says that it receives reports, but not this member's. */
+  isUnheardBy(peer: MemberId): boolean {
+    const heard = this.reports.get(peer)?.heard ?? [];
+    return heard.length > 0 && !heard.includes(this.self);
+  }
+
   /** Returns true if a member and its partners form a quorum, so that it could commit as the leader. */
   couldCommit(member: MemberId): boolean {
     const { voters, outgoing } = this.cluster.membership();

@@ -71,7 +71,12 @@ export class Monitors {
     const { reports, syncTime } = this;
     this.diskStall = new DiskStall(options, { persister, syncTime, reports, alarms, members: peers });
     this.brokenLinks = new BrokenLinks(options, { reports, alarms, members: peers, reaches });
-    this.leaderLag = new LeaderLag(options, { consensus, reaches, appliedIndex: () => machine().appliedIndex });
+    this.leaderLag = new LeaderLag(options, {
+      consensus,
+      reports,
+      reaches,
+      appliedIndex: () => machine().appliedIndex,
+    });
     this.stepAside = new StepAside(options, {
       reports: this.reports,
       quota: this.quota,

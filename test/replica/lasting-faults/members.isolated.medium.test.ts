@@ -58,6 +58,8 @@ describe('a follower that hears the leader but cannot send', () => {
     await scene.run(8_000);
     expect(scene.freshnessOf(a).staleMs).toBeGreaterThanOrEqual(scene.trueAgeMs(a));
     expect(scene.trueAgeMs(a)).toBeGreaterThan(5_000);
+    await scene.run(2_000);
+    expect(diagnose(cluster)).toEqual([expect.stringMatching(`^${a.name}: .*no contact with a leader`)]);
   });
 
   it('does not take a firewall that refuses its connections for a lost quorum', async () => {

@@ -73,7 +73,8 @@ export async function play(plan: Case): Promise<string[]> {
   const findings = diagnose(cluster);
   const isNamed = ({ name }: TestMember) => findings.some((finding) => finding.includes(name));
   const neededLinks = cuts.filter((cut) => cut.some((member) => members.indexOf(member) < plan.voters));
-  for (const [a, b] of neededLinks) if (!isNamed(a) && !isNamed(b)) broken.add(`doctor names neither ${a.name} nor ${b.name}`);
+  for (const [a, b] of neededLinks)
+    if (!isNamed(a) && !isNamed(b)) broken.add(`doctor names neither ${a.name} nor ${b.name}`);
   const lasts = kind === 'lost directory' ? victim?.running.isBehind : disabling.some((each) => each === kind);
   if (victim && lasts && !isNamed(victim)) broken.add(`doctor does not name ${victim.name}`);
   if (cuts.length === 0 && !lasts) for (const finding of findings) broken.add(`doctor reports ${finding}`);
