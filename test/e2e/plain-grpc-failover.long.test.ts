@@ -35,7 +35,7 @@ it.skipIf(!hasPython).concurrent.for(['paused', 'cut off'])(
     await shows('greeting:', 'none');
     await shows('instances:', '127.0.0.1:8080');
     await cluster.signal(spare, 'SIGCONT');
-    await cluster.pinned(spare).config.list('demo', patient);
+    await cluster.pinned(spare).config.listPage('demo', patient);
 
     if (fault === 'paused') await cluster.signal(faulty, 'SIGSTOP');
     else
@@ -65,7 +65,7 @@ it.skipIf(!hasPython).concurrent('keeps its state and starts without a quorum, a
   const early = startExample(context, env, [], command);
   await early.shows('greeting:', 'old');
   await early.shows('instances:', '127.0.0.1:8080');
-  await cluster.pinned('n1').config.list('demo', patient);
+  await cluster.pinned('n1').config.listPage('demo', patient);
 
   await cluster.kill('n2');
   await cluster.signal('n3', 'SIGSTOP');
