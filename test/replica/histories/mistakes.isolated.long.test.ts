@@ -101,6 +101,16 @@ class Operator {
         for (const host of some) host.directory = new Directory(host.info.name);
         await this.start(listed);
       },
+      'lose all directories but one': async () => {
+        const [survivor, ...lost] = this.shuffled(listed);
+        await this.stop(listed);
+        for (const host of lost) {
+          host.directory = new Directory(host.info.name);
+          await host.start();
+        }
+        await this.work(this.below(4) * electionTicks);
+        await this.start(survivor ? [survivor] : []);
+      },
       'swap directories': async () => {
         const hosts = [...some, ...some.map(twinOf)];
         await this.stop(hosts);
