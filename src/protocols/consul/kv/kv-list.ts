@@ -55,7 +55,7 @@ export function serveList(request: ConsulRequest, format: ListFormat): void {
           yield `${count++ === 0 ? '[' : ','}${json}`;
         }
       }
-      yield ']';
+      yield count === 0 ? '[]' : ']';
     }
     const body = yield* encodeJson(request, pieces());
     return count === 0 ? { index, ...format.empty } : { index, body, isJson: true };
