@@ -89,6 +89,16 @@ test.each(orders)('a view whose calls finish in the order %i %i %i loses no remo
   expect(copy).toEqual(new Map());
 });
 
+test("a view's repeat leaves out the items that are still as they were delivered", async () => {
+  const view = client.config.view({ namespace: 'p' });
+  await view.ready();
+  const { calls, listener, publish, finish } = slowListener<Parameters<Parameters<typeof view.onChange>[0]>[0]>();
+  view.onChange(listener);
+  for (const key of ['slow', 'other']) await publish(key, 'x');
+  await finish(1, 0, 2);
+  expect(calls.map(({ event }) => event.updated.map(({ key }) => key))).toEqual([['slow'], ['other'], ['other']]);
+});
+
 test('a repeat leads from the overtaken value to the current one, although another call never settles', async () => {
   const { calls, publish, finish } = await bound();
   for (const value of ['hangs', 'bad', 'first']) await publish('a', value);

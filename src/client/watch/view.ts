@@ -52,6 +52,7 @@ export class LiveView<Item extends { readonly revision: number }, Changes extend
   );
   private readonly waiters = new Waiters<void>();
   private state: 'loading' | 'live' | 'closed' = 'loading';
+  private lastChange: ViewChange<Item> | undefined;
   private latestRevision = 0;
   private failure: QuorateError | undefined;
   /** When `current` was last known to be up to date, by performance.now(). */
@@ -205,11 +206,17 @@ export class LiveView<Item extends { readonly revision: number }, Changes extend
 
   private notify(revision: number, updated: readonly Item[], removed: readonly Item[]): void {
     if (updated.length === 0 && removed.length === 0) return;
-    this.listeners.notify({ revision, updated, removed });
+    this.lastChange = { revision, updated, removed };
+    this.listeners.notify(this.lastChange);
   }
 
-  private currentStateOf(changes: readonly ViewChange<Item>[]): ViewChange<Item> {
-    const items = changes.flatMap(({ updated, removed }) => [...updated, ...removed]);
+  /** Corrects the items that have changed since. Without any, it repeats the last change, for listeners that read `current`. */
+  private currentStateOf(changes: readonly ViewChange<Item>[]): ViewChange<Item> | undefined {
+    const items = changes.flatMap(({ updated, removed }) => [
+      ...updated.filter((item) => this.items.get(this.model.keyOf(item)) !== item),
+      ...removed.filter((item) => this.items.has(this.model.keyOf(item))),
+    ]);
+    if (items.length === 0) return this.lastChange;
     const delivered = [...new Map(items.map((item) => [this.model.keyOf(item), item]))];
     return {
       revision: this.latestRevision,
