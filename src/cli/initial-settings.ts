@@ -35,12 +35,17 @@ export function settingsText({ cluster, members, port }: InitialSettings, data?:
   return document.toString();
 }
 
-/** Returns a data directory named after the file, if another settings file in its folder uses the default one. */
-export async function separateDataFor(file: string): Promise<string | undefined> {
+/**
+ * Returns a data directory named after the file, if another cluster in its folder uses the default one. A file with the
+ * same ports describes the same cluster, whose data must stay in use.
+ */
+export async function separateDataFor(file: string, { port }: InitialSettings): Promise<string | undefined> {
   const { dir: folder, name } = path.parse(path.resolve(file));
   const usesDefault = (other: string): boolean => {
     try {
-      return loadSettings(path.join(folder, other)).directory === path.join(folder, 'data');
+      const { directory, members } = loadSettings(path.join(folder, other));
+      const isSameCluster = members.some(({ clientAddress }) => clientAddress.endsWith(`:${port}`));
+      return directory === path.join(folder, 'data') && !isSameCluster;
     } catch {
       return false;
     }

@@ -101,6 +101,14 @@ describe('settings', () => {
       members: [{ peer: '127.0.0.1:9100' }],
     });
   });
+
+  it('get their own data directory from init, unless they describe a cluster of that folder again', async () => {
+    await quorate('init --settings old.yml');
+    expect((await quorate('init --settings again.yml')).output).not.toContain('its data');
+    expect((await quorate('init --port 9000 --settings other.yml')).output).toContain('its data in data-other');
+    const dataOf = (file: string) => parse(readFileSync(file, 'utf8')).data;
+    expect([dataOf('again.yml'), dataOf('other.yml')]).toEqual([dataOf('old.yml'), 'data-other']);
+  });
 });
 
 describe('completion', () => {

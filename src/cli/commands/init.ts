@@ -36,13 +36,15 @@ Examples:
       if (options.port + peerPortOffset + members > 65_536)
         throw new CommandError('--port is too high: the peer ports would exceed 65535', CommandExit.USAGE);
       const file = settingsFileOf(self);
-      writeSettings(file, settingsText(options, await separateDataFor(file)));
+      const data = await separateDataFor(file, options);
+      writeSettings(file, settingsText(options, data));
+      const where = data === undefined ? '' : `, with its data in ${data}, because another cluster here uses data`;
       const named = file === defaultSettingsFile ? '' : ` --settings ${shellWord(file)}`;
       printResult(
         terminal,
         formatOf(self),
         { file, cluster, members },
-        () => `${file}: cluster ${cluster} with ${counted(members, 'member')}\nnext: quorate up${named}`,
+        () => `${file}: cluster ${cluster} with ${counted(members, 'member')}${where}\nnext: quorate up${named}`,
       );
     });
 }
