@@ -44,7 +44,8 @@ export function summaryOf({ replica, transport, self }: Pick<Context, 'replica' 
   return {
     name: memberName,
     clientAddress: self.clientAddress,
-    members: members.flatMap(({ name }) => name || []).sort(),
+    // During a replacement, two members can have one name.
+    members: [...new Set(members.flatMap(({ name }) => name || []))].sort(),
     memberIds: members.map(({ id }) => id),
     learners: members.flatMap(({ name, learner }) => (learner && name) || []),
     revision: machine.revision,

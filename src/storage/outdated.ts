@@ -6,6 +6,7 @@ import { existsSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import type { FatalError } from '../base/errors.js';
 import { twoClustersGuide } from '../base/text/history-advice.js';
+import { shellWord } from '../base/text/shell-word.js';
 import { foreign, type MemberDirectory } from './corruption.js';
 import type { StoredState } from './store.js';
 
@@ -34,7 +35,7 @@ export function assertNotOutdated(member: MemberDirectory): void {
 export function notRestoredError({ name, dataDirectory }: MemberDirectory): FatalError {
   return foreign(
     dataDirectory,
-    `is not part of the restored cluster: a majority of the members were restored together from a backup without ${name}. It may hold writes that the backup lacks, so do not delete it. To go on with the restored cluster, move it aside and restart ${name}. To go on with this data instead, see ${twoClustersGuide}`,
+    `is not part of the restored cluster: a majority of the members were restored together from a backup without ${name}. It may hold writes that the backup lacks, so do not delete it. To go on with the restored cluster, move it aside and restart ${name}. To go on with this data instead, save it with "quorate data rescue ${shellWord(dataDirectory)} FILE", and restore that as ${twoClustersGuide} describes`,
   );
 }
 

@@ -72,7 +72,8 @@ async function examine(call: CallSettings, statusTimeoutMs: number, isStrict: bo
     ({ name, clientAddress }) =>
       !members.some(
         (view) =>
-          view.status?.name === name || (view.address === clientAddress && (view.isLate || isOutOfConnections(view))),
+          view.status?.name === name ||
+          (view.address === clientAddress && (view.isLate || view.denial || isOutOfConnections(view))),
       ),
   );
   const hostFindings = await examineHost(settings, stopped);

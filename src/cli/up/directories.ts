@@ -61,7 +61,7 @@ async function warnAboutUnlisted(members: readonly MemberSettings[], terminal: T
       if (/^[\w-]+$/.test(name) && (await databaseBytes(path.join(parent, name))) !== undefined) unlisted.push(name);
     if (unlisted.length > 0)
       terminal.writeError(
-        `warning: starting an empty cluster, although ${parent} has other members' data. ${renameAdvice(unlisted)}`.trim(),
+        `warning: starting an empty cluster, unless one of the members whose data is in ${parent} is running. ${renameAdvice(unlisted)}`.trim(),
       );
   }
 }

@@ -97,6 +97,8 @@ export class BootstrapGate {
 
   private logOutcome(waitMs: number): void {
     const { silent, links } = this;
+    // Peers that do not know this member will not send it their data. The history alarm says what to do then.
+    if ([...this.objections.values()].some(({ cause }) => cause === 'sender' || cause === 'addressee')) return;
     const objecting = [...this.objections].flatMap(([id, { status }]) => (provesCluster(status) ? id : []));
     const ids = new Set([...objecting, ...this.witnesses.map(({ from }) => from)]);
     const awaited = [...ids].flatMap((id) => links.get(id)?.name ?? []);

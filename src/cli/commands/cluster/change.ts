@@ -107,7 +107,8 @@ Example:
           .catch(explainLostQuorum);
         printResult({ member, replaces: name }, () => `${successor} will replace ${name} once it has caught up`);
         adviseClients(terminal, `unless ${name} had the same address, put ${member.clientAddress} in its place in`);
-        advise(terminal, `once the old ${name} is removed, on its host:`);
+        const exception = successor === name ? `, unless the new ${name} runs there and uses the same files` : '';
+        advise(terminal, `once the old ${name} is removed, on its host${exception}:`);
       }),
     );
 }
