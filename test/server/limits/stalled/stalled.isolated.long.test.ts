@@ -32,6 +32,7 @@ const exceptions: Readonly<Record<string, string>> = {
   'src/protocols/zookeeper/zookeeper.ts': 'The response to a four-letter word counts as response buffers, for 10 s.',
   'src/server/http/cors.ts': 'It sends only headers.',
   'src/server/http/http-server.ts': 'It sends one short error.',
+  'src/server/http/misdirected-grpc.ts': 'It sends one short error.',
   'src/server/http/unread-responses.ts': 'It writes the bodies of http-call.ts, whose scenarios cover it.',
 };
 
