@@ -143,7 +143,7 @@ export class LiveView<Item extends { readonly revision: number }, Changes extend
   /**
    * Calls the listener after every change of `current`. Returns a function that removes the listener. The listener is not
    * awaited, and the client warns if it throws or rejects. If its promise settles after that of a later call, it is called
-   * again with the current state of the same items, so it must tolerate a repeated update or removal.
+   * again with the items that have changed since, or else with the last change, so it must tolerate a repeat.
    */
   onChange(listener: (change: ViewChange<Item>) => void): () => void {
     return this.listeners.add(listener);
