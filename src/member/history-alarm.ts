@@ -7,7 +7,7 @@ import { limits } from '../base/limits.js';
 import { twoClustersGuide } from '../base/text/history-advice.js';
 import type { MemberReplica } from '../replica/replica.js';
 import type { GrpcTransport, OtherMember } from '../replica/transport/grpc.js';
-import type { History } from '../replica/transport/history.js';
+import type { ClusterHistory } from '../replica/transport/history.js';
 import type { Summary } from '../replica/transport/summary.js';
 import type { MemberInfo } from '../replica/types.js';
 import { stayingOutMessage } from './staying-out.js';
@@ -31,7 +31,7 @@ interface Sighting extends OtherMember {
 /** The members that share one history. */
 interface Side {
   readonly names: readonly string[];
-  readonly history: History | undefined;
+  readonly history: ClusterHistory | undefined;
   readonly summary: Summary | undefined;
 }
 
@@ -125,7 +125,7 @@ function describe({ names, history, summary }: Side): string {
   return `${subject} ${data} (${labelOf(history, summary)}, revision ${revision}, ${quorum}, at ${clientAddress})`;
 }
 
-function labelOf(history: History | undefined, summary: Summary | undefined): string {
+function labelOf(history: ClusterHistory | undefined, summary: Summary | undefined): string {
   if (summary?.restoreId) return `restore ${summary.restoreId.toString(16)}`;
   return history?.id ? `history ${history.id.toString(16)}` : `lineage ${(history?.lineage ?? 0).toString(16)}`;
 }

@@ -14,7 +14,7 @@ import { notifyReady } from '../base/system/service-manager.js';
 import { memberLoadedChannel } from '../base/system/startup-channel.js';
 import { removedMemberAdvice } from '../base/text/removed-member.js';
 import { openMemberTls } from '../net/tls/member-tls.js';
-import type { Verified } from '../storage/leveldb-files/open-files.js';
+import type { VerifiedDatabase } from '../storage/leveldb-files/open-files.js';
 import { assertNotOutdated } from '../storage/outdated.js';
 import { assemble } from './assemble.js';
 import { type Joining, openConfigured, openJoining } from './open-member.js';
@@ -43,7 +43,7 @@ export class Member {
     private readonly self: MemberSettings,
     private readonly joining: Joining | undefined,
     private readonly log: Log,
-    private readonly files: Promise<Verified>,
+    private readonly files: Promise<VerifiedDatabase>,
     /** Resolves with the name of the signal that stops the member. */
     private readonly stop: Promise<string>,
   ) {

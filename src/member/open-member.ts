@@ -6,7 +6,7 @@ import type { ClusterId, MemberId } from '../base/ids.js';
 import type { Log } from '../base/log.js';
 import type { MemberInfo } from '../replica/types.js';
 import { LevelStore } from '../storage/leveldb.js';
-import type { Verified } from '../storage/leveldb-files/open-files.js';
+import type { VerifiedDatabase } from '../storage/leveldb-files/open-files.js';
 import { openStore } from '../storage/member-store.js';
 import type { Identity, StoredState } from '../storage/store.js';
 import { membershipCodec } from '../wire/proto/membership.js';
@@ -53,7 +53,7 @@ export interface StartupState {
 
 interface OpenOptions {
   readonly onFatal: (error: FatalError) => void;
-  readonly verified: Promise<Verified>;
+  readonly verified: Promise<VerifiedDatabase>;
 }
 
 /** Opens a member that is listed in the settings file. */

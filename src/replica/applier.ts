@@ -14,11 +14,11 @@ import { replicaBounds } from './bounds.js';
 import { decodeBatch } from './codec/batch-codec.js';
 import { createHub } from './hub-setup.js';
 import type { Peers } from './membership/peers.js';
-import type { Stages } from './monitor/stages.js';
+import type { WriteStages } from './monitor/stages.js';
 import type { ReplicaOptions } from './options.js';
 import type { Persister } from './persister.js';
-import { Installer } from './snapshots/installer.js';
-import type { Trimmer } from './snapshots/trimmer.js';
+import { SnapshotInstaller } from './snapshots/installer.js';
+import type { LogTrimmer } from './snapshots/trimmer.js';
 import { tooOldMessage } from './transport/handshake.js';
 import type { IncomingSnapshot } from './transport/transport.js';
 import type { ZnodeListener } from './types.js';
@@ -33,9 +33,9 @@ export interface ApplierParts {
   readonly persister: Pick<Persister, 'addApplied' | 'dropForInstall' | 'idle'>;
   readonly peers: Pick<Peers, 'applied' | 'onEntry' | 'setApplied' | 'propagate'>;
   readonly proposals: Pick<PendingWrites, 'settle' | 'settleUnknown'>;
-  readonly trimmer: Pick<Trimmer, 'onApplied' | 'reset'>;
+  readonly trimmer: Pick<LogTrimmer, 'onApplied' | 'reset'>;
   readonly diskSpace: { writtenBytes: number };
-  readonly stages: Pick<Stages, 'onApplied'>;
+  readonly stages: Pick<WriteStages, 'onApplied'>;
   readonly faults: Faults;
 }
 
@@ -52,7 +52,7 @@ export class Applier {
   private replacing = false;
   /** Sorted by index. */
   private readonly awaitingStore: { readonly index: Index; readonly resolve: () => void }[] = [];
-  private readonly installer: Installer;
+  private readonly installer: SnapshotInstaller;
   private readonly watches: Boundary;
 
   constructor(
@@ -63,7 +63,7 @@ export class Applier {
     const { store, stored, bounds = replicaBounds, boundsAt, log } = options;
     this.machine = machine;
     this.meta = stored.machine;
-    this.installer = new Installer(store, bounds, log, boundsAt, options.maxBytes);
+    this.installer = new SnapshotInstaller(store, bounds, log, boundsAt, options.maxBytes);
     this.watches = parts.faults.boundary('watches');
     this.hub = createHub(
       options,
@@ -183,7 +183,7 @@ export class Applier {
     return this.installer.receive(snapshot, offer);
   }
 
-  /** See Installer.expire. */
+  /** See SnapshotInstaller.expire. */
   expireTransfer(now: number): void {
     this.installer.expire(now);
   }

@@ -7,8 +7,8 @@ import { DiskCleanup } from './monitor/disk-cleanup.js';
 import type { Monitors } from './monitor/monitors.js';
 import { electionMsOf, type ReplicaOptions } from './options.js';
 import { QuotaCompaction } from './quota-compaction.js';
-import { Retention } from './retention.js';
-import type { Trimmer } from './snapshots/trimmer.js';
+import { RetentionWindow } from './retention.js';
+import type { LogTrimmer } from './snapshots/trimmer.js';
 import { CommandQueue } from './writes/command-queue.js';
 import type { WritePath } from './writes/write-path.js';
 
@@ -16,12 +16,12 @@ interface Dependencies {
   readonly consensus: Pick<Consensus, 'raft' | 'status'>;
   readonly applier: Pick<Applier, 'machine' | 'installing'>;
   readonly monitors: Pick<Monitors, 'quota' | 'diskSpace' | 'needsOwnDisk'>;
-  readonly trimmer: Pick<Trimmer, 'run'>;
+  readonly trimmer: Pick<LogTrimmer, 'run'>;
   readonly writes: Pick<WritePath, 'submit'>;
 }
 
 export class Compactor {
-  private readonly retention: Retention | undefined;
+  private readonly retention: RetentionWindow | undefined;
   private readonly quotaCompaction = new QuotaCompaction();
   private readonly diskCleanup: DiskCleanup;
   /** Compactions do not wait behind client writes. */
@@ -35,7 +35,7 @@ export class Compactor {
     private readonly deps: Dependencies,
   ) {
     const { retentionMs, store, scheduler, log } = options;
-    this.retention = retentionMs === undefined ? undefined : new Retention(retentionMs);
+    this.retention = retentionMs === undefined ? undefined : new RetentionWindow(retentionMs);
     this.diskCleanup = new DiskCleanup(deps.monitors.diskSpace, deps.monitors, store, log, () => scheduler.now());
   }
 

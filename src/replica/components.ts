@@ -18,12 +18,12 @@ import { LeaderDuties } from './leader-duties.js';
 import { Loop } from './loop.js';
 import { Peers } from './membership/peers.js';
 import { Alarms } from './monitor/alarms.js';
-import { Backlogs } from './monitor/backlogs.js';
+import { ListenBacklogs } from './monitor/listen-backlogs.js';
 import { Monitors } from './monitor/monitors.js';
 import { Overload } from './monitor/overload.js';
 import { SlowAccepts } from './monitor/slow-accepts.js';
 import { SlowDisk } from './monitor/slow-disk.js';
-import { Stages } from './monitor/stages.js';
+import { WriteStages } from './monitor/stages.js';
 import { electionMsOf, type ReplicaOptions } from './options.js';
 import { PeerQueries } from './peer-queries.js';
 import { PeerRouter } from './peer-router.js';
@@ -32,7 +32,7 @@ import { RaftDriver } from './raft-driver.js';
 import { ReadPath } from './read-path.js';
 import { SnapshotExchange } from './snapshots/exchange.js';
 import { SnapshotSender } from './snapshots/snapshots.js';
-import { Trimmer } from './snapshots/trimmer.js';
+import { LogTrimmer } from './snapshots/trimmer.js';
 import { Subscribers } from './watch/subscribers.js';
 import { DiskGate } from './writes/disk-gate.js';
 import { Leadership } from './writes/leadership.js';
@@ -94,9 +94,9 @@ export function createComponents(options: ReplicaOptions, loaded: StateMachine) 
   });
   const { quota, diskSpace } = monitors;
   const overload = new Overload(memberId, options, peers, alarms);
-  const backlogs = new Backlogs(memberId, options, peers);
+  const backlogs = new ListenBacklogs(memberId, options, peers);
   const slowAccepts = new SlowAccepts({ overload, backlogs, machine, now });
-  const stages = new Stages(now);
+  const stages = new WriteStages(now);
 
   // Storage.
   const consistencyCheck = new ConsistencyCheck(
@@ -108,7 +108,7 @@ export function createComponents(options: ReplicaOptions, loaded: StateMachine) 
     (id) => monitors.hasSteppedAside(id),
   );
   const sender = new SnapshotSender(store, transport, log, bounds.snapshotStallMs);
-  const trimmer = new Trimmer(store, sender, options.keepLogBytes, bounds);
+  const trimmer = new LogTrimmer(store, sender, options.keepLogBytes, bounds);
 
   // Requests.
   const reads = new ReadPath(options, { loop, consensus, monitors, callbacks, reaches, machine });

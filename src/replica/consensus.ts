@@ -69,7 +69,7 @@ export class Consensus {
   onHandshake(peer: MemberId, status: PeerStatus): void {
     if (this.firstContact.onConnected(peer, provesCluster(status)) && !this.cachedStatus.recovering) {
       this.options.log.info({}, 'empty data directory in an existing cluster: catching up before voting');
-      this.startOver();
+      this.discardUncommittedLog();
     }
     this.recovery.onConnected(peer, status);
   }
@@ -77,13 +77,13 @@ export class Consensus {
   /** Called when a peer rejects this member's log, which is uncommitted, because another history has committed. */
   onOtherHistory(): void {
     this.options.log.info({}, 'the cluster was bootstrapped without this member: catching up before voting');
-    this.startOver();
+    this.discardUncommittedLog();
   }
 
-  private startOver(): void {
+  private discardUncommittedLog(): void {
     // A leader's entries can have arrived earlier in this turn.
     if (this.raft.status().commit > 0) return;
-    this.raft.startOver();
+    this.raft.discardUncommittedLog();
     this.cachedStatus = { ...this.cachedStatus, recovering: true };
     this.history.announce();
     this.options.transport.onRecovering?.();

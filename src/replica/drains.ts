@@ -8,7 +8,7 @@ import { limits } from '../base/limits.js';
 import { SubscribersQuery as Query, SubscribersState as State } from '../wire/proto/gen/internal.js';
 import { DrainReporter } from './drain-reporter.js';
 import type { SubscribersMessage, Transport } from './transport/transport.js';
-import type { DrainQuery, SubscriberProgress, Waiting } from './types.js';
+import type { DrainQuery, RequestHandle, SubscriberProgress } from './types.js';
 import type { ConsumersReport, Subscribers } from './watch/subscribers.js';
 
 /** A query is resent if its response takes longer than this. */
@@ -78,7 +78,7 @@ export class Drains {
    * Starts waiting for a service's subscribers to acknowledge a revision.
    * @param deadline when `done` is called with a partial result, on the `now` clock
    */
-  add(query: DrainQuery, deadline: number, done: Done): Waiting {
+  add(query: DrainQuery, deadline: number, done: Done): RequestHandle {
     this.host.updateReconnecting?.();
     const token = ++this.lastToken;
     const pending: Pending = {

@@ -5,7 +5,7 @@ import type { Consensus } from './consensus.js';
 import type { LeaderDuties } from './leader-duties.js';
 import type { Loop } from './loop.js';
 import type { Peers } from './membership/peers.js';
-import { Transfers } from './membership/transfers.js';
+import { LeadershipTransfers } from './membership/transfers.js';
 import type { Monitors } from './monitor/monitors.js';
 import { electionMsOf, type ReplicaOptions } from './options.js';
 import type { WritePath } from './writes/write-path.js';
@@ -20,14 +20,14 @@ interface Dependencies {
 }
 
 export class LeaderChanges {
-  private readonly transfers: Transfers;
+  private readonly transfers: LeadershipTransfers;
   private leadersSeen = 0;
 
   constructor(
     private readonly options: Pick<ReplicaOptions, 'scheduler' | 'log' | 'electionTicks' | 'tickMs'>,
     private readonly deps: Dependencies,
   ) {
-    this.transfers = new Transfers(electionMsOf(options));
+    this.transfers = new LeadershipTransfers(electionMsOf(options));
   }
 
   /** The number of leader changes seen since startup. */
@@ -60,7 +60,7 @@ export class LeaderChanges {
       const message = `the disk of ${peers.nameOf(to)} is stalled, so it cannot lead; choose another member`;
       return Promise.reject(new QuorateError('TRANSFER_FAILED', message));
     }
-    const disksMs = raft.pace().patience * this.options.tickMs;
+    const disksMs = raft.diskLatency().graceTicks * this.options.tickMs;
     const transferred = this.transfers.request(raft, to, this.options.scheduler.now(), disksMs);
     this.deps.loop.schedule();
     return transferred;

@@ -5,8 +5,8 @@ import type { Consensus } from './consensus.js';
 import type { ConsistencyCheck } from './integrity/consistency-check.js';
 import type { Peers } from './membership/peers.js';
 import type { AlarmKind, Alarms } from './monitor/alarms.js';
-import type { Backlogs } from './monitor/backlogs.js';
 import { stallSpreadMs } from './monitor/disk-stall.js';
+import type { ListenBacklogs } from './monitor/listen-backlogs.js';
 import type { Monitors } from './monitor/monitors.js';
 import type { ReplicaOptions } from './options.js';
 import type { PeerQueries } from './peer-queries.js';
@@ -22,7 +22,7 @@ interface Dependencies {
   readonly peers: Pick<Peers, 'list' | 'complete' | 'upgrade'>;
   readonly monitors: Pick<Monitors, 'wallMs' | 'hasSteppedAside' | 'isFitToLead' | 'couldCommit'>;
   readonly alarms: Pick<Alarms, 'list'>;
-  readonly backlogs: Pick<Backlogs, 'has'>;
+  readonly backlogs: Pick<ListenBacklogs, 'has'>;
   readonly consistencyCheck: Pick<ConsistencyCheck, 'differsFromMajority'>;
   readonly peerQueries: Pick<PeerQueries, 'linkTo'>;
   readonly persister: Pick<Persister, 'busy'>;

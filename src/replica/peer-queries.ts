@@ -17,7 +17,7 @@ export interface PeerQueriesOptions {
 }
 
 /** The state of this member's connection to a peer. */
-export interface Link {
+export interface LinkState {
   /** `refused` means that the peer's process is not running. */
   readonly connection: 'open' | 'refused' | 'none';
   /** When the connection was lost, by the wall clock. */
@@ -34,7 +34,7 @@ export class PeerQueries {
   /** Handles incoming queries and must not reject. Queries are ignored until it is set. */
   handler: ((request: Uint8Array) => Promise<Uint8Array>) | undefined;
   private readonly pending = new Map<number, Pending>();
-  private readonly lost = new Map<MemberId, Link>();
+  private readonly lost = new Map<MemberId, LinkState>();
   private token: number;
 
   constructor(private readonly options: PeerQueriesOptions) {
@@ -47,7 +47,7 @@ export class PeerQueries {
     return this.options.level() >= since.peerQueries;
   }
 
-  linkTo(member: MemberId): Link {
+  linkTo(member: MemberId): LinkState {
     const { memberId, transport } = this.options;
     if (member === memberId || transport.isConnected(member)) return { connection: 'open' };
     const link = this.lost.get(member) ?? { connection: 'none' };
@@ -94,7 +94,7 @@ export class PeerQueries {
 
   private send(to: MemberId, token: number, isResponse: boolean, data: Uint8Array): void {
     const { memberId: from, transport } = this.options;
-    const message: PeerQueryMessage = { kind: 'inquiry', from, to, token, isResponse, data };
+    const message: PeerQueryMessage = { kind: 'peerQuery', from, to, token, isResponse, data };
     if (to === from) this.onMessage(message);
     else transport.send(message);
   }

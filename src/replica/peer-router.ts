@@ -73,10 +73,10 @@ export class PeerRouter {
       case 'subscribers':
         deps.drains.onMessage(message);
         break;
-      case 'inquiry':
+      case 'peerQuery':
         deps.peerQueries.onMessage(message);
         break;
-      case 'contents':
+      case 'hashCheck':
         deps.consistencyCheck.onMessage(message);
         break;
       case 'change':
@@ -85,7 +85,7 @@ export class PeerRouter {
       case 'clock':
         monitors.onClock(message);
         break;
-      case 'disk':
+      case 'statusReport':
         if (monitors.onReport(message) === 'paused') consensus.raft.peerGone(message.from);
         break;
       case 'history':

@@ -12,14 +12,14 @@ import { type HistoryPart, historyParts } from '../core/machine/quotas/key-locat
 import type { StorageAccount } from '../core/machine/quotas/table.js';
 import type { StateMachine } from '../core/machine/state-machine.js';
 import { quotaOwnerText } from '../core/model/quota.js';
-import { Retention } from './retention.js';
+import { RetentionWindow } from './retention.js';
 
 /** A tenant's early compactions are logged at most this often. */
 const logEveryMs = 60_000;
 const runbook = 'docs/operations/runbook.md#tenant-quota';
 
 export class QuotaCompaction {
-  private readonly recent = new Retention(limits.tenantHistoryMs);
+  private readonly recent = new RetentionWindow(limits.tenantHistoryMs);
   /** The floors that have been logged, by tenant. */
   private logged = new Map<string, { readonly revision: Revision; readonly at: number }>();
   private nextReport = 0;

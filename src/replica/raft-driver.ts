@@ -2,14 +2,14 @@
  * The body of a member's main loop: it gives Raft the new requests, then sends, persists and applies Raft's output.
  * Each iteration (a turn) handles everything that arrived since the previous one, so batches grow with load.
  */
-import type { EntriesWanted, HardState, RaftMessage, Ready, SnapshotMeta } from '../core/raft/types.js';
+import type { EntryLoadRequest, HardState, RaftMessage, Ready, SnapshotMeta } from '../core/raft/types.js';
 import type { Applier } from './applier.js';
 import type { Consensus } from './consensus.js';
 import type { LeaderChanges } from './leader-changes.js';
 import type { Loop } from './loop.js';
 import type { Peers } from './membership/peers.js';
 import type { Quota } from './monitor/quota.js';
-import type { Stages } from './monitor/stages.js';
+import type { WriteStages } from './monitor/stages.js';
 import type { ReplicaOptions } from './options.js';
 import type { Persister } from './persister.js';
 import type { ReadPath } from './read-path.js';
@@ -27,7 +27,7 @@ interface Dependencies {
   readonly snapshots: Pick<SnapshotExchange, 'send'>;
   readonly leaderChanges: Pick<LeaderChanges, 'onStatusChanged'>;
   readonly quota: Pick<Quota, 'onApplied'>;
-  readonly stages: Pick<Stages, 'onCommitted'>;
+  readonly stages: Pick<WriteStages, 'onCommitted'>;
 }
 
 export class RaftDriver {
@@ -96,7 +96,7 @@ export class RaftDriver {
     loop.schedule();
   }
 
-  private loadEntries(wanted: EntriesWanted): void {
+  private loadEntries(wanted: EntryLoadRequest): void {
     const { loop, consensus } = this.deps;
     this.options.store.readEntries(wanted.first, wanted.last, wanted.maxBytes).then(
       (entries) => {

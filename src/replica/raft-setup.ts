@@ -2,7 +2,7 @@
 
 import { Raft } from '../core/raft/raft.js';
 import { replicaBounds } from './bounds.js';
-import { notingCodec } from './codec/membership-note.js';
+import { codecWithNotes } from './codec/membership-note.js';
 import { initialRecords } from './membership/members.js';
 import type { ReplicaOptions } from './options.js';
 
@@ -21,7 +21,7 @@ export function createRaft({ identity, members, bootstraps, stored, ...options }
       inflightAppends,
       inflightBytes,
       logTailBytes,
-      membershipCodec: notingCodec(() => options.scheduler.wall()),
+      membershipCodec: codecWithNotes(() => options.scheduler.wall()),
       bootstrap: { records, isAllowed: () => options.transport.mayBootstrap?.() ?? true },
     },
     {

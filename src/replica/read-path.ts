@@ -12,7 +12,7 @@ import { catchingUpError, emptyMemberError } from './membership/recovery-watch.j
 import type { Monitors } from './monitor/monitors.js';
 import { electionMsOf, type ReplicaOptions } from './options.js';
 import { type ReadCallback, Reads } from './reads.js';
-import type { Waiting } from './types.js';
+import type { RequestHandle } from './types.js';
 
 /** Number of election timeouts that the members of a new cluster get to connect, before reads stop waiting for them. */
 const connectElections = 2;
@@ -48,7 +48,7 @@ export class ReadPath {
   }
 
   /** See Replica.readBarrier. */
-  barrier(deadlineMs: number, callback: ReadCallback): Waiting {
+  barrier(deadlineMs: number, callback: ReadCallback): RequestHandle {
     const { loop, callbacks } = this.deps;
     const done = callbacks.wrap('a read', callback);
     const waiting = this.isCatchingUp
@@ -60,12 +60,12 @@ export class ReadPath {
   }
 
   /** Recovery can take long, so the read fails after one election timeout and the client can try another member. */
-  private addWithShortDeadline(deadlineMs: number, done: ReadCallback): Waiting {
+  private addWithShortDeadline(deadlineMs: number, done: ReadCallback): RequestHandle {
     const soon = Math.min(deadlineMs, this.options.scheduler.now() + electionMsOf(this.options));
     return this.pending.add(soon, (error) => done(error?.reason === 'NO_QUORUM' ? catchingUpError() : error));
   }
 
-  waitForRevision(revision: Revision, deadlineMs: number, callback: ReadCallback): Waiting {
+  waitForRevision(revision: Revision, deadlineMs: number, callback: ReadCallback): RequestHandle {
     const { loop, callbacks, machine } = this.deps;
     const done = callbacks.wrap('a read', callback);
     const waiting = this.pending.addForRevision(revision, deadlineMs, done, machine().revision);

@@ -5,7 +5,7 @@
 import { QuorateError } from '../base/errors.js';
 import type { Index, Revision } from '../base/ids.js';
 import { limits } from '../base/limits.js';
-import type { Waiting } from './types.js';
+import type { RequestHandle } from './types.js';
 
 export type ReadCallback = (error: QuorateError | undefined) => void;
 
@@ -14,7 +14,7 @@ interface Count {
   waiting: number;
 }
 
-class Reader implements Waiting {
+class Reader implements RequestHandle {
   constructor(
     private readonly count: Count,
     readonly deadline: number,
@@ -66,7 +66,7 @@ export class Reads {
   }
 
   /** Adds a linearizable read. It fails immediately with OVERLOADED if too many reads are waiting. */
-  add(deadline: number, done: ReadCallback): Waiting {
+  add(deadline: number, done: ReadCallback): RequestHandle {
     const reader = new Reader(this.count, deadline, done);
     if (this.rejectIfFull(reader)) return reader;
     this.arriving.push(reader);
@@ -74,7 +74,7 @@ export class Reads {
   }
 
   /** @param applied this member's current revision */
-  addForRevision(revision: Revision, deadline: number, done: ReadCallback, applied = 0): Waiting {
+  addForRevision(revision: Revision, deadline: number, done: ReadCallback, applied = 0): RequestHandle {
     const reader = new Reader(this.count, deadline, done);
     // Any client can ask for a revision that never comes, so such reads must leave room for the others.
     const isFull = revision > applied && this.forRevision.length >= this.bound / 2;

@@ -17,7 +17,7 @@ import { type Components, createComponents } from './components.js';
 import { steppedAsideError, stoppingError } from './errors.js';
 import type { Alarm, Alarms } from './monitor/alarms.js';
 import type { DiskStatus } from './monitor/disk-thresholds.js';
-import type { Space } from './monitor/quota.js';
+import type { MemoryQuotaUsage } from './monitor/quota.js';
 import type { ReplicaOptions } from './options.js';
 import type { PeerQueries } from './peer-queries.js';
 import type { ReadCallback } from './reads.js';
@@ -25,13 +25,13 @@ import { loadOf, statusOf } from './report.js';
 import { loadMachine } from './snapshots/installer.js';
 import type { PeerStatus } from './transport/transport.js';
 import type {
-  MemberChange,
+  MemberChangeRequest,
   MemberInfo,
   OutcomeCallback,
   Replica,
   ReplicaLoad,
   ReplicaStatus,
-  Waiting,
+  RequestHandle,
   ZnodeListener,
 } from './types.js';
 import type { Hub } from './watch/hub.js';
@@ -102,7 +102,7 @@ export class MemberReplica implements Replica {
   private tickRaft(now: number): void {
     const { consensus, catchUp, monitors, writes, reads } = this.components;
     catchUp.tick(now);
-    const entered = monitors.updatePhase(writes.isIdle, now);
+    const entered = monitors.updateServingState(writes.isIdle, now);
     if (entered === 'paused') {
       consensus.raft.forgetLeader();
       writes.failAll(steppedAsideError());
@@ -176,19 +176,19 @@ export class MemberReplica implements Replica {
     queue?: CommandQueue,
     principal?: Principal,
     fingerprint?: number,
-  ): Waiting {
+  ): RequestHandle {
     return this.components.writes.submit(command, requestId, deadlineMs, done, queue, principal, fingerprint);
   }
 
-  submitPacked(command: Uint8Array, deadlineMs: number, done: OutcomeCallback, queue?: CommandQueue): Waiting {
+  submitPacked(command: Uint8Array, deadlineMs: number, done: OutcomeCallback, queue?: CommandQueue): RequestHandle {
     return this.components.writes.submitPacked(command, deadlineMs, done, queue);
   }
 
-  readBarrier(deadlineMs: number, done: ReadCallback): Waiting {
+  readBarrier(deadlineMs: number, done: ReadCallback): RequestHandle {
     return this.components.reads.barrier(deadlineMs, done);
   }
 
-  waitForRevision(revision: Revision, deadlineMs: number, done: ReadCallback): Waiting {
+  waitForRevision(revision: Revision, deadlineMs: number, done: ReadCallback): RequestHandle {
     return this.components.reads.waitForRevision(revision, deadlineMs, done);
   }
 
@@ -200,7 +200,7 @@ export class MemberReplica implements Replica {
     return this.components.leaderChanges.transfer(to);
   }
 
-  changeMembership(change: MemberChange, deadlineMs: number, isAbandoned?: () => boolean): Promise<MemberId> {
+  changeMembership(change: MemberChangeRequest, deadlineMs: number, isAbandoned?: () => boolean): Promise<MemberId> {
     const { loop, peers } = this.components;
     if (loop.stopped) return Promise.reject(stoppingError());
     const changed = peers.add(change, deadlineMs, this.options.scheduler.now(), isAbandoned);
@@ -222,7 +222,7 @@ export class MemberReplica implements Replica {
     return raised;
   }
 
-  awaitSubscribers(...[query, deadlineMs, done]: Parameters<Replica['awaitSubscribers']>): Waiting {
+  awaitSubscribers(...[query, deadlineMs, done]: Parameters<Replica['awaitSubscribers']>): RequestHandle {
     const { drains, callbacks } = this.components;
     return drains.add(query, deadlineMs, callbacks.wrap('a drain', done));
   }
@@ -325,7 +325,7 @@ export class MemberReplica implements Replica {
     return this.components.monitors.isFull;
   }
 
-  get space(): Space {
+  get space(): MemoryQuotaUsage {
     return this.components.monitors.quota.space;
   }
 

@@ -3,7 +3,7 @@ import type { StateMachine } from '../core/machine/state-machine.js';
 import type { RaftStatus } from '../core/raft/types.js';
 import type { LeaderLag } from './monitor/leader-lag.js';
 import type { Monitors } from './monitor/monitors.js';
-import type { Stages } from './monitor/stages.js';
+import type { WriteStages } from './monitor/stages.js';
 import type { ReadPath } from './read-path.js';
 import type { ReplicaLoad, ReplicaStatus } from './types.js';
 import type { WritePath } from './writes/write-path.js';
@@ -30,7 +30,7 @@ export function statusOf(raft: RaftStatus, machine: StateMachine, leaderLag: Lea
 export function loadOf(
   writes: WritePath['counts'],
   reads: ReadPath['counts'],
-  stages: Stages,
+  stages: WriteStages,
   { syncTime, cpuWait }: Pick<Monitors, 'syncTime' | 'cpuWait'>,
   leadersSeen: number,
 ): ReplicaLoad {

@@ -7,7 +7,7 @@ import type { ClusterTime, Revision } from '../base/ids.js';
 /** Samples per retention period. History outlives the period by at most one sampling interval. */
 const samplesPerRetention = 20;
 
-export class Retention {
+export class RetentionWindow {
   private samples: { at: ClusterTime; revision: Revision }[] = [];
   private readonly spacing: number;
 

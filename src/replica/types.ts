@@ -8,12 +8,12 @@ import type { Command } from '../core/machine/commands/all.js';
 import type { StateMachine } from '../core/machine/state-machine.js';
 import type { Outcome } from '../core/machine/types.js';
 import type { ZnodeEvent } from '../core/model/znode.js';
-import type { FollowerStatus, Role } from '../core/raft/types.js';
+import type { FollowerStatus, RaftRole } from '../core/raft/types.js';
 import type { Snapshot } from '../storage/store.js';
 import type { Alarm } from './monitor/alarms.js';
 import type { DiskStatus } from './monitor/disk-thresholds.js';
-import type { Space } from './monitor/quota.js';
-import type { Stages } from './monitor/stages.js';
+import type { MemoryQuotaUsage } from './monitor/quota.js';
+import type { WriteStages } from './monitor/stages.js';
 import type { PeerQueries } from './peer-queries.js';
 import type { Subscribers } from './watch/subscribers.js';
 import type { WatchHub } from './watch/types.js';
@@ -33,7 +33,7 @@ export interface MemberInfo {
 }
 
 /** A membership change that a client can request. */
-export type MemberChange = MemberAction & {
+export type MemberChangeRequest = MemberAction & {
   /** The authenticated user who asks, for the change log. */
   readonly user?: string | undefined;
 };
@@ -67,7 +67,7 @@ type MemberAction =
     };
 
 /** The state of a member that hears from the leader, but does not keep up with it (monitor/leader-lag.ts). */
-export interface Lag {
+export interface MemberLag {
   /** True if it cannot send to the leader. */
   readonly isDisconnected: boolean;
   /** True if a peer has applied entries that it has not. */
@@ -75,7 +75,7 @@ export interface Lag {
 }
 
 export interface ReplicaStatus {
-  readonly role: Role;
+  readonly role: RaftRole;
   readonly term: Term;
   /** Undefined also if the leader is silent, or if this member cannot send to it. */
   readonly leader: MemberId | undefined;
@@ -85,7 +85,7 @@ export interface ReplicaStatus {
   readonly firstIndex: Index;
   /** The time since the last contact with a leader. Once this member cannot send to it, heartbeats do not count. */
   readonly leaderContactAgeMs: number;
-  readonly lag?: Lag | undefined;
+  readonly lag?: MemberLag | undefined;
   /**
    * The time since this member last had everything that the leader had. Undefined if it is not known to miss anything,
    * or has not been up to date since it started.
@@ -111,7 +111,7 @@ export interface ReplicaLoad {
   readonly readsWaiting: number;
   /** Requests rejected with OVERLOADED since startup, by cause. */
   readonly shedCalls: ShedCalls & { readonly reads: number };
-  readonly stages: Stages;
+  readonly stages: WriteStages;
   /** The disk's own time for a recent sync (monitor/sync-time.ts). Undefined before the first. */
   readonly recentSyncMs?: number | undefined;
   /** The recent wait for a CPU, and the total since startup (monitor/cpu-wait.ts). */
@@ -123,7 +123,7 @@ export interface ReplicaLoad {
  * A handle for a pending request. cancel() drops the callback, but a command that is already in flight may still be
  * applied.
  */
-export interface Waiting {
+export interface RequestHandle {
   cancel(): void;
 }
 
@@ -222,7 +222,7 @@ export interface Replica {
     queue?: CommandQueue,
     principal?: Principal,
     fingerprint?: number,
-  ): Waiting;
+  ): RequestHandle;
   /**
    * On the leader, sends the commit index to the followers now, instead of after the responses to clients. A protocol
    * whose reads are local calls this before it acknowledges a write, at the cost of one system call per follower.
@@ -231,14 +231,18 @@ export interface Replica {
   /** True if the memory quota is exhausted or a disk that the quorum needs is almost full, so new records are rejected. */
   readonly isFull: boolean;
   /** Like submit(), for an encoded bulk command (bulk-codec.ts). The outcome reports rejections per operation. */
-  submitPacked(command: Uint8Array, deadlineMs: number, done: OutcomeCallback, queue?: CommandQueue): Waiting;
+  submitPacked(command: Uint8Array, deadlineMs: number, done: OutcomeCallback, queue?: CommandQueue): RequestHandle;
   /**
    * Calls done(undefined) once this member's applied state reflects every write acknowledged before the call (read
    * index, Raft dissertation §6.4).
    */
-  readBarrier(deadlineMs: number, done: (error: QuorateError | undefined) => void): Waiting;
+  readBarrier(deadlineMs: number, done: (error: QuorateError | undefined) => void): RequestHandle;
   /** Calls done(undefined) when this member has applied the revision. */
-  waitForRevision(revision: Revision, deadlineMs: number, done: (error: QuorateError | undefined) => void): Waiting;
+  waitForRevision(
+    revision: Revision,
+    deadlineMs: number,
+    done: (error: QuorateError | undefined) => void,
+  ): RequestHandle;
   /** The subscribers whose watches this member serves. */
   readonly subscribers: Subscribers;
   /**
@@ -249,7 +253,7 @@ export interface Replica {
     query: DrainQuery,
     deadlineMs: number,
     done: (error: QuorateError | undefined, known: SubscriberProgress | undefined) => void,
-  ): Waiting;
+  ): RequestHandle;
   readonly peerQueries: Pick<PeerQueries, 'query' | 'handler' | 'linkTo' | 'isSupported'>;
   /** When this member became leader, by the wall clock. Undefined if it is not the leader. */
   readonly leadsSinceMs?: number;
@@ -263,7 +267,7 @@ export interface Replica {
   /** Error boundaries for the code that runs around the replica. */
   readonly faults: Faults;
   /** Memory quota usage. */
-  readonly space: Space;
+  readonly space: MemoryQuotaUsage;
   /** This member's free disk space. Undefined if it is not known. */
   readonly disk?: DiskStatus | undefined;
   /** True if this member's data has diverged from the majority, so its responses could be wrong. */
@@ -285,7 +289,7 @@ export interface Replica {
    * MEMBER_NOT_READY, QUORUM_AT_RISK, TOO_MANY_MEMBERS, CHANGE_IN_PROGRESS or NO_QUORUM.
    * @param isAbandoned returns true once the caller has stopped waiting, which ends the retries of a rejected change
    */
-  changeMembership(change: MemberChange, deadlineMs: number, isAbandoned?: () => boolean): Promise<MemberId>;
+  changeMembership(change: MemberChangeRequest, deadlineMs: number, isAbandoned?: () => boolean): Promise<MemberId>;
   /**
    * Raises the cluster's feature level to the highest that any member supports, and resolves with it. Can be called on
    * any member. Rejects with LEVEL_NOT_KNOWN, which names the blocking members, or with NO_QUORUM.

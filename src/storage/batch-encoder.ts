@@ -19,7 +19,7 @@ import {
   writeLease,
   writeOrigin,
 } from './records.js';
-import { begin, keys, logKey } from './schema.js';
+import { beginRecord, keys, logKey } from './schema.js';
 import type { AppliedWrites } from './store.js';
 import { writeVersion } from './version-record.js';
 import { encodeZnode } from './znode-record.js';
@@ -50,7 +50,7 @@ export class BatchEncoder {
     let expected = entries[0]?.index;
     for (const entry of entries) {
       assert(entry.index === expected, 'the entries of a batch must be contiguous');
-      begin.entry(out, this.generation, entry.index);
+      beginRecord.entry(out, this.generation, entry.index);
       writeEntry(out, entry);
       out.finish();
       batch.put(out.key, out.value);
@@ -62,7 +62,7 @@ export class BatchEncoder {
   }
 
   hardState(batch: DiskBatch, state: HardState): void {
-    begin.single(this.out, keys.hardState);
+    beginRecord.single(this.out, keys.hardState);
     this.out.bytes(encodeHardState(state));
     this.out.finish();
     batch.put(this.out.key, this.out.value);
@@ -85,7 +85,7 @@ export class BatchEncoder {
       versions: this.versions,
       ...last.meta,
     };
-    begin.state(this.out, this.generation);
+    beginRecord.state(this.out, this.generation);
     this.out.bytes(encodeStoredMeta(state));
     this.out.finish();
     batch.put(this.out.key, this.out.value);
@@ -96,18 +96,18 @@ export class BatchEncoder {
     const { out, generation } = this;
     switch (write.kind) {
       case 'version':
-        begin.version(out, generation, write.version.modRevision, write.version.sub);
+        beginRecord.version(out, generation, write.version.modRevision, write.version.sub);
         writeVersion(out, write.version);
         this.versions++;
         this.put(batch);
         return;
       case 'dropVersion':
-        begin.version(out, generation, write.ref.revision, write.ref.sub);
+        beginRecord.version(out, generation, write.ref.revision, write.ref.sub);
         this.versions--;
         this.del(batch);
         return;
       case 'lease':
-        begin.lease(out, generation, write.id);
+        beginRecord.lease(out, generation, write.id);
         if (!write.lease) {
           this.del(batch);
           return;
@@ -116,7 +116,7 @@ export class BatchEncoder {
         this.put(batch);
         return;
       case 'znode':
-        begin.znode(out, generation, write.path);
+        beginRecord.znode(out, generation, write.path);
         if (!write.record) {
           this.del(batch);
           return;
@@ -125,7 +125,7 @@ export class BatchEncoder {
         this.put(batch);
         return;
       case 'request':
-        begin.request(out, generation, write.id);
+        beginRecord.request(out, generation, write.id);
         if (!write.record) {
           this.del(batch);
           return;
@@ -134,12 +134,12 @@ export class BatchEncoder {
         this.put(batch);
         return;
       case 'origin':
-        begin.origin(out, generation, write.member);
+        beginRecord.origin(out, generation, write.member);
         writeOrigin(out, write.state);
         this.put(batch);
         return;
       case 'named':
-        begin.named(out, generation, write.name);
+        beginRecord.named(out, generation, write.name);
         if (write.json === undefined) {
           this.del(batch);
           return;
@@ -148,7 +148,7 @@ export class BatchEncoder {
         this.put(batch);
         return;
       case 'bulk':
-        begin.bulk(out, generation, write.stream);
+        beginRecord.bulk(out, generation, write.stream);
         if (!write.state) {
           this.del(batch);
           return;

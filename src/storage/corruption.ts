@@ -52,7 +52,7 @@ export function describeSurplus(versions: number): string {
 }
 
 /** The error for a directory that is intact but belongs to another member or another version of Quorate. */
-export function foreign(directory: string, message: string): FatalError {
+export function foreignDirectoryError(directory: string, message: string): FatalError {
   return new FatalError(`data directory ${directory} ${message}`, ExitCode.DATA);
 }
 

@@ -3,7 +3,7 @@
  * (test/support/memory-store.ts). Keys and values are copied when passed in.
  */
 import type { KeyVersion } from '../core/model/key-version.js';
-import type { Loss } from './store.js';
+import type { DataLoss } from './store.js';
 
 export interface Disk {
   /** The data directory, for error messages. */
@@ -12,7 +12,7 @@ export interface Disk {
    * Opens the database. If synced data is missing but the rest is an earlier consistent state, returns the loss.
    * @throws FatalError if the remaining data is not consistent
    */
-  open(): Promise<Loss | undefined>;
+  open(): Promise<DataLoss | undefined>;
   close(): Promise<void>;
   /**
    * Checks that all files are still present. Returns a message if something had to be repaired.

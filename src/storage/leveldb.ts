@@ -11,15 +11,15 @@ import { corruption, diskFailure } from './corruption.js';
 import type { Disk, DiskBatch, DiskRecord, DiskSnapshot, DiskUsage, Scan, StartupPage } from './disk.js';
 import { DataFiles } from './leveldb-files/data-files.js';
 import { INFO_LOG, OLD_INFO_LOG } from './leveldb-files/names.js';
-import type { Files, Verified } from './leveldb-files/open-files.js';
-import { type Pin, PinnedTables, type Tables } from './leveldb-files/pinned-tables.js';
+import type { OpenFiles, VerifiedDatabase } from './leveldb-files/open-files.js';
+import { type Pin, PinnedTables, type TableSizes } from './leveldb-files/pinned-tables.js';
 import { slicesOf } from './leveldb-files/slices.js';
 import { findSplitKeys, markChecked } from './leveldb-files/split-keys.js';
 import { UnreadableFile } from './leveldb-files/unreadable.js';
 import { type Database, openIterator, type RecordIterator } from './leveldb-iterator.js';
 import { RecordStore } from './record-store.js';
 import { keys } from './schema.js';
-import type { Loss, StoreOptions } from './store.js';
+import type { DataLoss, StoreOptions } from './store.js';
 
 const PAGE_RECORDS = 1000;
 
@@ -40,7 +40,10 @@ const databaseOptions = () => ({
 /** A member's persistent store: one LevelDB database in `directory`. */
 export class LevelStore extends RecordStore {
   /** @param options.verified a verification of the directory's files that was started early, because it is slow */
-  constructor(directory: string, options: StoreOptions & { readonly verified?: Promise<Verified> | undefined }) {
+  constructor(
+    directory: string,
+    options: StoreOptions & { readonly verified?: Promise<VerifiedDatabase> | undefined },
+  ) {
     super(new LevelDisk(directory, options.verified), options);
   }
 }
@@ -52,7 +55,7 @@ export class LevelDisk implements Disk {
   /**
    * The files for loading the state machine directly. Undefined once they are read, or if only LevelDB can read them.
    */
-  private found: Files | undefined;
+  private found: OpenFiles | undefined;
   private readonly files: DataFiles;
   private readonly pinned: PinnedTables;
   private closing = false;
@@ -60,7 +63,7 @@ export class LevelDisk implements Disk {
   /** @param sizes overrides LevelDB's memtable and table sizes, so that a test reaches compactions with little data */
   constructor(
     readonly directory: string,
-    private readonly verified: Promise<Verified> | undefined,
+    private readonly verified: Promise<VerifiedDatabase> | undefined,
     private readonly sizes: { readonly writeBufferSize?: number; readonly maxFileSize?: number } = {},
   ) {
     this.files = new DataFiles(directory, () => this.flush());
@@ -70,7 +73,7 @@ export class LevelDisk implements Disk {
     });
   }
 
-  async open(): Promise<Loss | undefined> {
+  async open(): Promise<DataLoss | undefined> {
     try {
       this.found = await this.files.prepare(this.verified);
       const createIfMissing = await this.files.isNew();
@@ -200,7 +203,7 @@ export class LevelDisk implements Disk {
   }
 
   /** LevelDB lists the live tables as ` NUMBER:BYTES[FIRST .. LAST]`. */
-  private liveTables(): Tables {
+  private liveTables(): TableSizes {
     const list = this.readNow(() => native(this.db).getProperty('leveldb.sstables'));
     return new Map([...list.matchAll(/^ (\d+):(\d+)\[/gm)].map(([, table, bytes]) => [Number(table), Number(bytes)]));
   }

@@ -11,9 +11,9 @@ import { saveFirstHint } from '../base/text/rebuild-hint.js';
 import { shellWord } from '../base/text/shell-word.js';
 import { termAfterLoss } from '../core/raft/accepted-loss.js';
 import type { CorruptDirectory, MemberDirectory } from './corruption.js';
-import { foreign } from './corruption.js';
+import { foreignDirectoryError } from './corruption.js';
 import { LevelStore } from './leveldb.js';
-import type { Loss, Store, StoredState } from './store.js';
+import type { DataLoss, Store, StoredState } from './store.js';
 
 /** Returns the sibling path to which a corrupt data directory is moved. */
 function quarantinePathOf(directory: string): string {
@@ -27,7 +27,7 @@ function quarantinePathOf(directory: string): string {
  */
 export function unrecoverable(
   { name, dataDirectory: directory }: MemberDirectory,
-  loss: Loss | undefined,
+  loss: DataLoss | undefined,
   others: readonly string[],
   holders: readonly string[],
 ): FatalError {
@@ -50,7 +50,7 @@ export function unrecoverable(
 
 /** The error for a member whose applied changes the cluster has discarded, through accepted data loss or a rollback. */
 export function divergedError({ name, dataDirectory }: MemberDirectory, reason: string): FatalError {
-  return foreign(
+  return foreignDirectoryError(
     dataDirectory,
     `contains changes that the cluster discarded (${reason}), because data loss was accepted or a member lost writes unnoticed. ${saveFirstHint}. Then move it aside and restart ${name}, which will then catch up from the others`,
   );
@@ -93,7 +93,7 @@ export async function restoreAuditLog(directory: string): Promise<void> {
  * Returns the data loss to record in a new directory if a corrupt one was moved aside. It checks the disk, because the
  * member may have crashed between moving the old directory and creating the new one.
  */
-export async function lossOf(directory: string): Promise<Loss | undefined> {
+export async function lossOf(directory: string): Promise<DataLoss | undefined> {
   const aside = quarantinePathOf(directory);
   if (!(await holdsFiles(aside))) return undefined;
   return { what: `it was recreated because the previous data was corrupt and was moved to ${aside}` };
@@ -104,9 +104,9 @@ export async function lossOf(directory: string): Promise<Loss | undefined> {
  * @returns the loss, or undefined if there was none and nothing was changed
  * @throws FatalError if the directory has no usable data
  */
-export async function acceptLoss(directory: string): Promise<Loss | undefined> {
+export async function acceptLoss(directory: string): Promise<DataLoss | undefined> {
   if (!(await holdsFiles(directory)))
-    throw foreign(
+    throw foreignDirectoryError(
       directory,
       'is empty or does not exist: specify the data directory of the member that fails to start',
     );
@@ -117,7 +117,7 @@ export async function acceptLoss(directory: string): Promise<Loss | undefined> {
   failure.catch(() => undefined);
   const store = new LevelStore(directory, { onFatal });
   const stored = await store.open(async (found) => {
-    if (!found) throw foreign(directory, 'contains no member data');
+    if (!found) throw foreignDirectoryError(directory, 'contains no member data');
     return found;
   });
   try {

@@ -2,7 +2,7 @@
 import type { Log } from '../base/log.js';
 import { CorruptDirectory } from './corruption.js';
 import { LevelStore } from './leveldb.js';
-import type { Verified } from './leveldb-files/open-files.js';
+import type { VerifiedDatabase } from './leveldb-files/open-files.js';
 import { lossOf, quarantine, restoreAuditLog } from './lost-data.js';
 import type { Identity, StoredState, StoreOptions } from './store.js';
 
@@ -12,7 +12,7 @@ export interface OpenedStore {
 }
 
 interface OpenOptions extends StoreOptions {
-  readonly verified: Promise<Verified>;
+  readonly verified: Promise<VerifiedDatabase>;
   /** True if the settings list other members, which have a copy of this member's data. */
   readonly hasOthers: boolean;
   readonly log: Log;

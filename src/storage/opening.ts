@@ -4,7 +4,7 @@ import { processMemory } from '../base/memory/process-memory.js';
 import type { Entry, HardState, SnapshotMeta } from '../core/raft/types.js';
 import * as wire from '../wire/proto/gen/internal.js';
 import { clearRange } from './clear-range.js';
-import { foreign } from './corruption.js';
+import { foreignDirectoryError } from './corruption.js';
 import { type Disk, type DiskBatch, forEachPage } from './disk.js';
 import { RecordBuffer } from './record-buffer.js';
 import type { RecordVerifier } from './record-verifier.js';
@@ -19,18 +19,18 @@ import {
   encodeLogStart,
   type StoredMeta,
 } from './records.js';
-import { begin, describe, emptyRanges, generationKey, keys, logKey, Prefix, stateKey } from './schema.js';
-import type { Identity, IdentityChoice, Loss } from './store.js';
+import { beginRecord, describeKey, emptyRanges, generationKey, keys, logKey, Prefix, stateKey } from './schema.js';
+import type { DataLoss, Identity, IdentityChoice } from './store.js';
 import type { Writer } from './writer.js';
 
 /** The directory's identity, and the feature level that a version of Quorate must support to open it. */
-export interface Owner extends Identity {
+export interface DirectoryOwner extends Identity {
   readonly format: number;
 }
 
 /** The store's state after open() or a snapshot install. */
 export interface OpenedState {
-  readonly owner: Owner;
+  readonly owner: DirectoryOwner;
   readonly generation: number;
   readonly boots: number;
   readonly incarnation: number;
@@ -44,7 +44,7 @@ export interface OpenedState {
   readonly laterMemberships: readonly Entry[];
   readonly machine: StoredMeta | undefined;
   /** The data loss that the member is recovering from, if any. */
-  readonly loss: Loss | undefined;
+  readonly loss: DataLoss | undefined;
 }
 
 const EMPTY_START: SnapshotMeta = {
@@ -59,9 +59,9 @@ interface OpenContext {
   /** The wall-clock time, from which the process incarnation number is derived. */
   readonly nowMs: number;
   /** Data loss found while opening the disk. It puts the member in recovery mode, which persists across restarts. */
-  readonly loss: Loss | undefined;
+  readonly loss: DataLoss | undefined;
   /** The data loss to record if the directory turns out to be new, because it replaces one that was lost. */
-  readonly lostBefore?: Loss | undefined;
+  readonly lostBefore?: DataLoss | undefined;
   readonly knownLevel: number;
 }
 
@@ -98,7 +98,7 @@ export async function openDirectory(
     !machine &&
     (await firstKey(disk, generationKey(Prefix.machine, generation), generationKey(Prefix.machine, generation + 1)))
   )
-    throw verifier.inconsistent(`${describe(stateKey(generation))} is missing`);
+    throw verifier.inconsistent(`${describeKey(stateKey(generation))} is missing`);
   await clearLeftovers(disk, writer, generation, start.index);
   const settled = Math.max(hardState?.commit ?? 0, machine?.appliedIndex ?? 0, start.index) as Index;
   const log = await readLog(disk, verifier, generation, start, settled, machine?.appliedIndex ?? start.index);
@@ -109,13 +109,13 @@ export async function openDirectory(
       `the log ends at index ${log.lastIndex}, below the applied index ${machine.appliedIndex}`,
     );
 
-  const earlier = required(disk, verifier, keys.boots, wire.Boots.decode);
+  const earlier = required(disk, verifier, keys.boots, wire.BootRecord.decode);
   const boots = earlier.count + 1;
   const incarnation = Math.max(earlier.incarnation + 1, nowMs);
   const batch = disk.batch();
   // Only the first start after a data loss can detect it, so persist the loss for later starts.
   const lost = loss?.what ?? (hardState?.recovering ? earlier.lost : '');
-  putSingle(batch, keys.boots, wire.Boots.encode({ count: boots, incarnation, lost }));
+  putSingle(batch, keys.boots, wire.BootRecord.encode({ count: boots, incarnation, lost }));
   if (loss && hardState) putSingle(batch, keys.hardState, encodeHardState(hardState));
   await writer.write(batch, true);
   const missing = lost === '' ? undefined : { what: lost };
@@ -133,9 +133,9 @@ async function create(
 ): Promise<OpenedState> {
   const incarnation = Math.max(1, nowMs);
   if (disk.get(keys.boots) || disk.get(keys.generation))
-    throw verifier.inconsistent(`${describe(keys.identity)} is missing`);
+    throw verifier.inconsistent(`${describeKey(keys.identity)} is missing`);
   if (await firstKey(disk, Buffer.of(), Buffer.of(0xff, 0xff)))
-    throw foreign(
+    throw foreignDirectoryError(
       disk.directory,
       'contains a database that was not created by Quorate: give this member its own directory',
     );
@@ -143,7 +143,7 @@ async function create(
   const owner = { ...identity, format: knownLevel };
   putOwner(batch, owner);
   putGeneration(batch, FIRST_GENERATION, EMPTY_START);
-  putSingle(batch, keys.boots, wire.Boots.encode({ count: 1, incarnation, lost: loss?.what ?? '' }));
+  putSingle(batch, keys.boots, wire.BootRecord.encode({ count: 1, incarnation, lost: loss?.what ?? '' }));
   const hardState = loss && recovering(undefined);
   if (hardState) putSingle(batch, keys.hardState, encodeHardState(hardState));
   await writer.write(batch, true);
@@ -175,7 +175,7 @@ function recovering(known: HardState | undefined): HardState {
   return { ...(known ?? NEVER_VOTED), recovering: true };
 }
 
-export function putOwner(batch: DiskBatch, owner: Owner): void {
+export function putOwner(batch: DiskBatch, owner: DirectoryOwner): void {
   putSingle(batch, keys.identity, encodeIdentity(owner, owner.format));
 }
 
@@ -189,7 +189,7 @@ export function putGeneration(batch: DiskBatch, generation: number, start: Snaps
 
 export function putLogStart(batch: DiskBatch, generation: number, start: SnapshotMeta): void {
   const out = new RecordBuffer();
-  begin.logStart(out, generation);
+  beginRecord.logStart(out, generation);
   out.bytes(encodeLogStart(start));
   out.finish();
   batch.put(out.key, out.value);
@@ -197,7 +197,7 @@ export function putLogStart(batch: DiskBatch, generation: number, start: Snapsho
 
 function putSingle(batch: DiskBatch, key: Buffer, value: Buffer): void {
   const out = new RecordBuffer();
-  begin.single(out, key);
+  beginRecord.single(out, key);
   out.bytes(value);
   out.finish();
   batch.put(out.key, out.value);
@@ -209,20 +209,20 @@ function checkIdentity(
   stored: Buffer,
   identity: Identity,
   knownLevel: number,
-): Owner {
+): DirectoryOwner {
   const found = verifier.decode(keys.identity, stored, decodeIdentity);
   if (found.format > knownLevel)
-    throw foreign(
+    throw foreignDirectoryError(
       disk.directory,
       `was written by a newer version of Quorate (format ${found.format}, but this version supports up to ${knownLevel}): run that version or a later one`,
     );
   if (found.clusterId !== identity.clusterId)
-    throw foreign(
+    throw foreignDirectoryError(
       disk.directory,
       `belongs to another cluster (id ${found.clusterId}, but this cluster is ${identity.clusterId}): give this member its own directory`,
     );
   if (found.memberId !== identity.memberId)
-    throw foreign(
+    throw foreignDirectoryError(
       disk.directory,
       `belongs to member ${found.memberName}, not to ${identity.memberName}: give this member its own directory`,
     );
@@ -233,7 +233,7 @@ function checkIdentity(
 async function checkNothingElse(disk: Disk, verifier: RecordVerifier): Promise<void> {
   for (const [from, to] of emptyRanges) {
     const key = await firstKey(disk, from, to);
-    if (key) throw verifier.inconsistent(`${describe(key)} is not part of the schema`);
+    if (key) throw verifier.inconsistent(`${describeKey(key)} is not part of the schema`);
   }
 }
 
@@ -251,7 +251,7 @@ function optional<T>(disk: Disk, verifier: RecordVerifier, key: Buffer, decode: 
 
 function required<T>(disk: Disk, verifier: RecordVerifier, key: Buffer, decode: (value: Buffer) => T): T {
   const found = optional(disk, verifier, key, decode);
-  if (found === undefined) throw verifier.inconsistent(`${describe(key)} is missing`);
+  if (found === undefined) throw verifier.inconsistent(`${describeKey(key)} is missing`);
   return found;
 }
 

@@ -7,7 +7,7 @@ import path from 'node:path';
 import type { FatalError } from '../base/errors.js';
 import { twoClustersGuide } from '../base/text/history-advice.js';
 import { shellWord } from '../base/text/shell-word.js';
-import { foreign, type MemberDirectory } from './corruption.js';
+import { foreignDirectoryError, type MemberDirectory } from './corruption.js';
 import type { StoredState } from './store.js';
 
 const MARKER = 'outdated';
@@ -33,14 +33,14 @@ export function assertNotOutdated(member: MemberDirectory): void {
 }
 
 export function notRestoredError({ name, dataDirectory }: MemberDirectory): FatalError {
-  return foreign(
+  return foreignDirectoryError(
     dataDirectory,
     `is not part of the restored cluster: a majority of the members were restored together from a backup without ${name}. It may hold writes that the backup lacks, so do not delete it. To go on with the restored cluster, move it aside and restart ${name}. To go on with this data instead, save it with "quorate data rescue ${shellWord(dataDirectory)} FILE", and restore that as ${twoClustersGuide} describes`,
   );
 }
 
 function outdated({ name, dataDirectory }: MemberDirectory): FatalError {
-  return foreign(
+  return foreignDirectoryError(
     dataDirectory,
     `is an outdated copy: ${name} has participated in the cluster since it was made, so voting with it would be unsafe. Restore the current directory, or move this one aside and restart ${name}. To roll the whole cluster back, use "quorate backup restore"`,
   );

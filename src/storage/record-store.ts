@@ -11,9 +11,9 @@ import { EMPTY_CHAIN } from './chain.js';
 import { clearRange } from './clear-range.js';
 import type { Disk, DiskBatch, DiskUsage, Scan, StartupPage } from './disk.js';
 import {
+  type DirectoryOwner,
   NEVER_VOTED,
   type OpenedState,
-  type Owner,
   openDirectory,
   putGeneration,
   putLogStart,
@@ -22,13 +22,13 @@ import {
 import { RecordVerifier } from './record-verifier.js';
 import { decodeStoredMeta, type StoredMeta } from './records.js';
 import { hashRecords, loadMachine, readEntries, scanVersions } from './scans.js';
-import { after, generationKey, keys, logKey, machineRange, Prefix, stateKey, versionKey } from './schema.js';
-import { type Installer, SnapshotReceiver } from './snapshot-receiver.js';
+import { generationKey, keyAfter, keys, logKey, machineRange, Prefix, stateKey, versionKey } from './schema.js';
+import { type InstallTarget, SnapshotReceiver } from './snapshot-receiver.js';
 import { SnapshotStream } from './snapshot-stream.js';
 import type {
+  DataLoss,
   Identity,
   IdentityChoice,
-  Loss,
   SliceHash,
   Snapshot,
   SnapshotRecord,
@@ -67,7 +67,7 @@ export class RecordStore implements Store {
 
   private readonly now: () => number;
   private readonly knownLevel: number;
-  private readonly lost: Loss | undefined;
+  private readonly lost: DataLoss | undefined;
 
   constructor(
     private readonly disk: Disk,
@@ -218,7 +218,7 @@ export class RecordStore implements Store {
   async sync(): Promise<void> {
     const batch = this.disk.batch();
     // LevelDB ignores an empty batch, so force the sync by deleting a key that never exists.
-    batch.del(after(keys.identity));
+    batch.del(keyAfter(keys.identity));
     await this.writer.write(batch, true);
     this.synced = this.chainIndex;
   }
@@ -287,7 +287,7 @@ export class RecordStore implements Store {
     this.opened();
     await this.staged?.abort();
     await this.clearReplaced();
-    const installer: Installer = {
+    const installer: InstallTarget = {
       knownLevel: this.knownLevel,
       install: (...image) => this.install(...image),
       discard: (generation) => this.clearGeneration(generation),
@@ -365,7 +365,7 @@ export class RecordStore implements Store {
   }
 
   /** Raises the directory's format to `level` in the same batch, so that older versions can no longer open it. */
-  private raiseFormat(batch: DiskBatch, level: number): Owner {
+  private raiseFormat(batch: DiskBatch, level: number): DirectoryOwner {
     const { owner } = this.opened();
     if (level <= owner.format) return owner;
     const raised = { ...owner, format: level };

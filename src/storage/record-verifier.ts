@@ -3,7 +3,7 @@ import type { FatalError } from '../base/errors.js';
 import { DecodeError } from '../wire/proto/decode-error.js';
 import { corruption } from './corruption.js';
 import { checkedValue } from './records.js';
-import { describe } from './schema.js';
+import { describeKey } from './schema.js';
 
 export class RecordVerifier {
   /** @param onCorruption called for every corruption found, in addition to the exception */
@@ -39,7 +39,7 @@ export class RecordVerifier {
   /** Converts a DecodeError to a corruption error for the record. Returns any other error unchanged. */
   corrupt(key: Buffer, error: unknown): unknown {
     if (!(error instanceof DecodeError)) return error;
-    return this.report(corruption(this.directory, `${describe(key)} is corrupt (${error.message})`, error));
+    return this.report(corruption(this.directory, `${describeKey(key)} is corrupt (${error.message})`, error));
   }
 
   /** Returns the error for records that are individually valid but inconsistent with each other. */

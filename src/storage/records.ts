@@ -16,7 +16,7 @@ import { reading } from '../wire/proto/reader.js';
 import { CHECKSUM_BYTES, intactValue } from './checksum.js';
 import type { RecordBuffer } from './record-buffer.js';
 import { bulkFromRecord, bulkToRecord, outcomeFromRecord, outcomeToRecord } from './results.js';
-import { GENERATION_BYTES, indexOf, Kind, originOf, versionRefOf } from './schema.js';
+import { GENERATION_BYTES, indexOf, originOf, RecordKind, versionRefOf } from './schema.js';
 import type { Identity, SnapshotRecord } from './store.js';
 import { decodeVersion } from './version-record.js';
 import { decodeZnode } from './znode-record.js';
@@ -158,12 +158,12 @@ export function writeOrigin(out: RecordBuffer, origin: OriginState): void {
  */
 export function decodeSnapshotRecord(key: Buffer, value: Buffer): SnapshotRecord {
   switch (key[GENERATION_BYTES]) {
-    case Kind.version: {
+    case RecordKind.version: {
       const ref = versionRefOf(key);
       if (!ref) throw new DecodeError('its key has the wrong length');
       return { kind: 'version', version: decodeVersion(value, ref) };
     }
-    case Kind.lease: {
+    case RecordKind.lease: {
       const record = wire.LeaseRecord.decode(value);
       const lease: LeaseState = {
         ttlMs: record.ttlMs,
@@ -181,23 +181,23 @@ export function decodeSnapshotRecord(key: Buffer, value: Buffer): SnapshotRecord
       };
       return { kind: 'lease', id: key.toString('latin1', GENERATION_BYTES + 1) as LeaseId, lease };
     }
-    case Kind.znode:
+    case RecordKind.znode:
       return { kind: 'znode', path: keyOf(key.subarray(GENERATION_BYTES + 1)), record: decodeZnode(value) };
-    case Kind.origin: {
+    case RecordKind.origin: {
       const record = wire.OriginRecord.decode(value);
       const member = originOf(key);
       if (member === undefined) throw new DecodeError('its key has the wrong length');
       return { kind: 'origin', member, state: { incarnation: record.incarnation, lastSequence: record.lastSequence } };
     }
-    case Kind.request:
+    case RecordKind.request:
       return {
         kind: 'request',
         id: key.toString('utf8', GENERATION_BYTES + 1),
         record: decodeRequest(value),
       };
-    case Kind.named:
+    case RecordKind.named:
       return { kind: 'named', name: key.toString('utf8', GENERATION_BYTES + 1), json: value.toString() };
-    case Kind.bulk:
+    case RecordKind.bulk:
       return { kind: 'bulk', stream: key.toString('utf8', GENERATION_BYTES + 1), state: decodeBulk(value) };
     default:
       throw new DecodeError('its record kind is unknown');

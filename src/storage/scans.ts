@@ -8,7 +8,7 @@ import { describeSurplus } from './corruption.js';
 import { type Disk, forEachPage, type Scan, type StartupPage } from './disk.js';
 import type { RecordVerifier } from './record-verifier.js';
 import { decodeEntry, decodeSnapshotRecord, decodeStoredMeta } from './records.js';
-import { GENERATION_BYTES, isOf, Kind, logKey, Prefix, versionKey } from './schema.js';
+import { GENERATION_BYTES, isInGeneration, logKey, Prefix, RecordKind, versionKey } from './schema.js';
 import type { SliceHash, SnapshotRecord } from './store.js';
 
 export async function readEntries(
@@ -114,14 +114,14 @@ export async function loadMachine(
       return true;
     }
     for (const [key, stored] of page) {
-      if (!isOf(key, Prefix.machine, generation)) {
-        ended = key[0] === Prefix.start || isOf(key, Prefix.machine, key.readUInt32BE(1));
+      if (!isInGeneration(key, Prefix.machine, generation)) {
+        ended = key[0] === Prefix.start || isInGeneration(key, Prefix.machine, key.readUInt32BE(1));
         return false;
       }
       const value = verifier.value(key, stored);
       try {
         if (expected === undefined) {
-          if (key.length !== GENERATION_BYTES + 1 || key[GENERATION_BYTES] !== Kind.state) return false;
+          if (key.length !== GENERATION_BYTES + 1 || key[GENERATION_BYTES] !== RecordKind.state) return false;
           const state = decodeStoredMeta(value);
           if (state.appliedIndex < known) return false;
           expected = state.versions;
@@ -130,9 +130,9 @@ export async function loadMachine(
         // Copy the record, because a retained view would keep the whole page in memory. Key versions are copied later,
         // and only if they are retained. Named records become strings.
         const kind = key[GENERATION_BYTES];
-        const needsCopy = kind !== Kind.version && kind !== Kind.named;
+        const needsCopy = kind !== RecordKind.version && kind !== RecordKind.named;
         const record = decodeSnapshotRecord(key, needsCopy ? Buffer.from(value) : value);
-        if (kind === Kind.version) versions++;
+        if (kind === RecordKind.version) versions++;
         visit(record);
       } catch (error) {
         throw verifier.corrupt(key, error);

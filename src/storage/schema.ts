@@ -37,7 +37,7 @@ export const Prefix = {
 } as const;
 
 /** The first byte after the generation in the key of a state machine record. */
-export const Kind = {
+export const RecordKind = {
   state: code('a'),
   bulk: code('b'),
   lease: code('l'),
@@ -69,13 +69,13 @@ export const emptyRanges: readonly (readonly [Buffer, Buffer])[] = [
   [Buffer.of(), Buffer.of(Prefix.log)],
   [Buffer.of(Prefix.machine + 1), Buffer.of(Prefix.start)],
   [Buffer.of(Prefix.start + 1), keys.boots],
-  [after(keys.boots), keys.generation],
-  [after(keys.generation), keys.hardState],
-  [after(keys.hardState), keys.identity],
-  [after(keys.identity), Buffer.of(0xff, 0xff)],
+  [keyAfter(keys.boots), keys.generation],
+  [keyAfter(keys.generation), keys.hardState],
+  [keyAfter(keys.hardState), keys.identity],
+  [keyAfter(keys.identity), Buffer.of(0xff, 0xff)],
 ];
 
-export function after(key: Buffer): Buffer {
+export function keyAfter(key: Buffer): Buffer {
   return Buffer.concat([key, Buffer.of(0)]);
 }
 
@@ -105,7 +105,7 @@ export function logKey(generation: number, index: number): Buffer {
 }
 
 export function stateKey(generation: number): Buffer {
-  return Buffer.concat([generationKey(Prefix.machine, generation), Buffer.of(Kind.state)]);
+  return Buffer.concat([generationKey(Prefix.machine, generation), Buffer.of(RecordKind.state)]);
 }
 
 const VERSION_KEY_BYTES = GENERATION_BYTES + 1 + 8 + 4;
@@ -114,14 +114,14 @@ export function versionKey(generation: number, revision: number, sub: number): B
   const key = Buffer.allocUnsafe(VERSION_KEY_BYTES);
   key[0] = Prefix.machine;
   key.writeUInt32BE(generation, 1);
-  key[GENERATION_BYTES] = Kind.version;
+  key[GENERATION_BYTES] = RecordKind.version;
   writeUint64(key, revision, GENERATION_BYTES + 1);
   key.writeUInt32BE(sub, GENERATION_BYTES + 9);
   return key;
 }
 
 /** Functions that start a record in a buffer by writing its key. */
-export const begin = {
+export const beginRecord = {
   single(out: RecordBuffer, key: Buffer): void {
     out.start(0);
     out.bytes(key);
@@ -138,48 +138,48 @@ export const begin = {
   },
   state(out: RecordBuffer, generation: number): void {
     startKey(out, Prefix.machine, generation);
-    out.byte(Kind.state);
+    out.byte(RecordKind.state);
     out.startValue();
   },
   lease(out: RecordBuffer, generation: number, id: LeaseId): void {
     startKey(out, Prefix.machine, generation);
-    out.byte(Kind.lease);
+    out.byte(RecordKind.lease);
     out.latin1(id);
     out.startValue();
   },
   znode(out: RecordBuffer, generation: number, path: Key): void {
     startKey(out, Prefix.machine, generation);
-    out.byte(Kind.znode);
+    out.byte(RecordKind.znode);
     out.latin1(path);
     out.startValue();
   },
   origin(out: RecordBuffer, generation: number, member: MemberId): void {
     startKey(out, Prefix.machine, generation);
-    out.byte(Kind.origin);
+    out.byte(RecordKind.origin);
     out.uint64(member);
     out.startValue();
   },
   request(out: RecordBuffer, generation: number, id: string): void {
     startKey(out, Prefix.machine, generation);
-    out.byte(Kind.request);
+    out.byte(RecordKind.request);
     out.utf8(id);
     out.startValue();
   },
   bulk(out: RecordBuffer, generation: number, stream: string): void {
     startKey(out, Prefix.machine, generation);
-    out.byte(Kind.bulk);
+    out.byte(RecordKind.bulk);
     out.utf8(stream);
     out.startValue();
   },
   named(out: RecordBuffer, generation: number, name: string): void {
     startKey(out, Prefix.machine, generation);
-    out.byte(Kind.named);
+    out.byte(RecordKind.named);
     out.utf8(name);
     out.startValue();
   },
   version(out: RecordBuffer, generation: number, revision: number, sub: number): void {
     startKey(out, Prefix.machine, generation);
-    out.byte(Kind.version);
+    out.byte(RecordKind.version);
     out.uint64(revision);
     out.uint32(sub);
     out.startValue();
@@ -216,12 +216,12 @@ export function originOf(key: Buffer): MemberId | undefined {
 }
 
 /** Whether the key belongs to the given prefix and generation. */
-export function isOf(key: Buffer, prefix: number, generation: number): boolean {
+export function isInGeneration(key: Buffer, prefix: number, generation: number): boolean {
   return key.length >= GENERATION_BYTES && key[0] === prefix && key.readUInt32BE(1) === generation;
 }
 
 /** Describes a key for error messages. */
-export function describe(key: Buffer): string {
+export function describeKey(key: Buffer): string {
   const generation = key.length >= GENERATION_BYTES ? key.readUInt32BE(1) : 0;
   switch (key[0]) {
     case Prefix.log:
@@ -245,21 +245,21 @@ export function describe(key: Buffer): string {
 
 function describeMachine(key: Buffer): string {
   switch (key[GENERATION_BYTES]) {
-    case Kind.state:
+    case RecordKind.state:
       return "the state machine's metadata";
-    case Kind.lease:
+    case RecordKind.lease:
       return `lease ${key.toString('latin1', GENERATION_BYTES + 1)}`;
-    case Kind.znode:
+    case RecordKind.znode:
       return `the record of the znode ${JSON.stringify(key.toString('utf8', GENERATION_BYTES + 1))}`;
-    case Kind.origin:
+    case RecordKind.origin:
       return `the origin record of member ${originOf(key) ?? '?'}`;
-    case Kind.request:
+    case RecordKind.request:
       return `the request record ${JSON.stringify(key.toString('utf8', GENERATION_BYTES + 1))}`;
-    case Kind.bulk:
+    case RecordKind.bulk:
       return `the record of the bulk stream ${JSON.stringify(key.toString('utf8', GENERATION_BYTES + 1))}`;
-    case Kind.named:
+    case RecordKind.named:
       return 'a user, role or token record';
-    case Kind.version: {
+    case RecordKind.version: {
       const ref = versionRefOf(key);
       return ref ? `the version of revision ${ref.revision} (change ${ref.sub})` : `a version (${key.toString('hex')})`;
     }

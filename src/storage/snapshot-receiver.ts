@@ -10,7 +10,7 @@ import { DecodeError } from '../wire/proto/decode-error.js';
 import type { Disk, DiskBatch } from './disk.js';
 import { RecordBuffer } from './record-buffer.js';
 import { decodeSnapshotRecord, decodeStoredMeta, eraIn, type StoredMeta } from './records.js';
-import { begin, GENERATION_BYTES, Kind } from './schema.js';
+import { beginRecord, GENERATION_BYTES, RecordKind } from './schema.js';
 import { FRAME_BYTES } from './snapshot-stream.js';
 import { SnapshotError, type StagedSnapshot, type StoredState } from './store.js';
 import type { Writer } from './writer.js';
@@ -19,7 +19,7 @@ import type { Writer } from './writer.js';
 const MAX_RECORD_BYTES = limits.peerMessageBytes;
 
 /** The store operations that install or discard a staged snapshot. */
-export interface Installer {
+export interface InstallTarget {
   readonly knownLevel: number;
   install(generation: number, state: StoredMeta, start: SnapshotMeta, hardState: HardState): Promise<StoredState>;
   /** Deletes the staged records of an abandoned snapshot. */
@@ -41,7 +41,7 @@ export class SnapshotReceiver implements StagedSnapshot {
     private readonly generation: number,
     private readonly disk: Disk,
     private readonly writer: Writer,
-    private readonly installer: Installer,
+    private readonly installer: InstallTarget,
   ) {}
 
   write(chunk: Uint8Array): Promise<void> {
@@ -115,17 +115,17 @@ export class SnapshotReceiver implements StagedSnapshot {
     if (this.previous && Buffer.compare(this.previous, suffix) >= 0)
       throw new SnapshotError('invalid snapshot: its records are out of order');
     this.previous = suffix;
-    begin.machine(this.out, this.generation, suffix);
+    beginRecord.machine(this.out, this.generation, suffix);
     this.out.bytes(value);
     this.out.finish();
     try {
-      if (suffix.length === 1 && suffix[0] === Kind.state) this.state = this.checkLevel(decodeStoredMeta(value));
+      if (suffix.length === 1 && suffix[0] === RecordKind.state) this.state = this.checkLevel(decodeStoredMeta(value));
       else this.era = eraIn(decodeSnapshotRecord(Buffer.concat([ZEROS, suffix]), value)) ?? this.era;
     } catch (error) {
       if (error instanceof DecodeError) throw new SnapshotError(`invalid snapshot: ${error.message}`);
       throw error;
     }
-    if (suffix[0] === Kind.version) this.versions++;
+    if (suffix[0] === RecordKind.version) this.versions++;
   }
 
   private checkLevel(state: StoredMeta): StoredMeta {

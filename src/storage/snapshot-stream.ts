@@ -7,8 +7,8 @@ import { SIGNING_KEY_RECORD } from '../core/machine/auth/table.js';
 import type { SnapshotMeta } from '../core/raft/types.js';
 import { CHECKSUM_BYTES } from './checksum.js';
 import type { DiskRecord, DiskSnapshot } from './disk.js';
-import { isSameKey } from './leveldb-files/run.js';
-import { GENERATION_BYTES, generationKey, Kind, Prefix } from './schema.js';
+import { isSameKey } from './leveldb-files/sorted-run.js';
+import { GENERATION_BYTES, generationKey, Prefix, RecordKind } from './schema.js';
 import type { Snapshot } from './store.js';
 
 /** The size of a record's header in the stream: the key length and the value length, four bytes each. */
@@ -43,7 +43,7 @@ export class SnapshotStream implements Snapshot {
     const hash = createHash('sha256');
     const chunker = new Chunker(this.check);
     const from = generationKey(Prefix.machine, this.generation);
-    const secret = Buffer.concat([from, Buffer.of(Kind.named), Buffer.from(SIGNING_KEY_RECORD)]);
+    const secret = Buffer.concat([from, Buffer.of(RecordKind.named), Buffer.from(SIGNING_KEY_RECORD)]);
     try {
       for (;;) {
         if (this.canceled) throw this.canceled;

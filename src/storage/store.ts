@@ -40,7 +40,7 @@ export interface AppliedWrites {
 }
 
 /** Loss of data that had been synced, because a file was truncated, emptied or deleted. */
-export interface Loss {
+export interface DataLoss {
   /** The affected file and what is missing from it, phrased as the first clause of a message. */
   readonly what: string;
 }
@@ -70,7 +70,7 @@ export interface StoredState {
    * Data loss found at this or an earlier start, from which the member has not recovered yet. The remaining data is an
    * earlier consistent state. `hardState.recovering` stays set on disk until the member has caught up.
    */
-  readonly loss?: Loss | undefined;
+  readonly loss?: DataLoss | undefined;
   /**
    * The process incarnation number. It increases at every start, even if the directory was lost: it is the wall-clock
    * time in milliseconds, or the previous incarnation plus one if that is larger.
@@ -91,7 +91,7 @@ export interface StoreOptions {
   /** Returns the wall-clock time in milliseconds, from which the process incarnation number is derived. */
   readonly now?: () => number;
   /** The loss to record if the directory turns out to be new, because it replaces one that was lost. */
-  readonly lost?: Loss | undefined;
+  readonly lost?: DataLoss | undefined;
 }
 
 /** A state machine record, as loaded at startup or from a snapshot. */

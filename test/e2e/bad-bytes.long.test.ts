@@ -184,7 +184,7 @@ describe('a stream to the peer port', () => {
     bootstrapped: true,
     recovering: false,
     address: '',
-    knows: KNOWN_LEVEL,
+    maxLevel: KNOWN_LEVEL,
     format: KNOWN_LEVEL,
   });
 
@@ -201,7 +201,7 @@ describe('a stream to the peer port', () => {
     ],
     [
       'from an older version',
-      () => handshakeMetadata({ ...handshake(), level: 1, knows: 1 }),
+      () => handshakeMetadata({ ...handshake(), level: 1, maxLevel: 1 }),
       /the cluster is at feature level \d+, but n2 runs a version of Quorate that supports only feature level 1: upgrade n2/,
     ],
     [

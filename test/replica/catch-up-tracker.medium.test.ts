@@ -1,7 +1,7 @@
 /** When a member is current, and what its peers make of that. */
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { since } from '../../src/base/levels.js';
-import { DiskReport } from '../../src/wire/proto/gen/internal.js';
+import { StatusReport } from '../../src/wire/proto/gen/internal.js';
 import type { Delivery } from '../support/memory-transport.js';
 import { MemoryCluster, type TestMember, tickMs } from './harness.js';
 
@@ -116,10 +116,10 @@ it('costs no messages while the member keeps up', async () => {
 it('tells older versions to take over its checks, and newer ones that the quorum can still count on it', async () => {
   await member.stop();
   await write('missed');
-  const reports: DiskReport[] = [];
+  const reports: StatusReport[] = [];
   cluster.passes = (delivery) => {
     const { from, message } = delivery;
-    if (from === member.id && message?.kind === 'disk') reports.push(DiskReport.decode(message.data));
+    if (from === member.id && message?.kind === 'statusReport') reports.push(StatusReport.decode(message.data));
     return !isEntries(delivery);
   };
   await member.start();

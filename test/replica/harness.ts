@@ -14,7 +14,7 @@ import type { KeyVersion } from '../../src/core/model/key-version.js';
 import { type ReplicaBounds, replicaBounds } from '../../src/replica/bounds.js';
 import type { DiskSettings } from '../../src/replica/monitor/disk-thresholds.js';
 import { MemberReplica } from '../../src/replica/replica.js';
-import type { MemberInfo, Waiting } from '../../src/replica/types.js';
+import type { MemberInfo, RequestHandle } from '../../src/replica/types.js';
 import { endRecovery } from '../../src/storage/lost-data.js';
 import type { Identity } from '../../src/storage/store.js';
 import { MemoryDisk, MemoryStore } from '../support/memory-store.js';
@@ -52,7 +52,7 @@ export class RecordedResponse {
   calls = 0;
   reason: string | undefined;
   outcome: Outcome | undefined;
-  waiting: Waiting | undefined;
+  waiting: RequestHandle | undefined;
 
   /** 'OK' or the error reason. Undefined while the request is pending. */
   get status(): string | undefined {

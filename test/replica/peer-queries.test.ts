@@ -8,7 +8,7 @@ const [self, peer] = [1 as MemberId, 2 as MemberId];
 
 function startQuery(incarnation = 1, level: number = since.peerQueries) {
   const sent: PeerQueryMessage[] = [];
-  const send = (message: PeerMessage) => message.kind === 'inquiry' && sent.push(message);
+  const send = (message: PeerMessage) => message.kind === 'peerQuery' && sent.push(message);
   const queries = new PeerQueries({
     memberId: self,
     incarnation,
@@ -16,7 +16,7 @@ function startQuery(incarnation = 1, level: number = since.peerQueries) {
     level: () => level,
     clock: { now: () => 0, wall: () => 0 },
   });
-  return { inquiries: queries, sent, response: queries.query(peer, Buffer.from('?'), 100) };
+  return { queries, sent, response: queries.query(peer, Buffer.from('?'), 100) };
 }
 
 it('sends no query below the required feature level', async () => {
@@ -26,14 +26,14 @@ it('sends no query below the required feature level', async () => {
 
 it('resolves to undefined on timeout or disconnect', async () => {
   const [late, lost] = [startQuery(), startQuery()];
-  late.inquiries.expire(100);
-  lost.inquiries.onDisconnected(peer, false);
+  late.queries.expire(100);
+  lost.queries.onDisconnected(peer, false);
   expect([await late.response, await lost.response]).toEqual([undefined, undefined]);
 });
 
 it('ignores a response meant for an earlier incarnation', async () => {
   const [earlier, now] = [startQuery(1), startQuery(2)];
   for (const [at, question] of [...earlier.sent, ...now.sent].entries())
-    now.inquiries.onMessage({ ...question, from: peer, to: self, isResponse: true, data: Buffer.of(at) });
+    now.queries.onMessage({ ...question, from: peer, to: self, isResponse: true, data: Buffer.of(at) });
   expect(await now.response).toEqual(Buffer.of(1));
 });

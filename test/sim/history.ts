@@ -1,7 +1,7 @@
 /** The reference history that all checkers compare against: each entry as it was first applied by any member. */
 import type { Index, Key, MemberId, Revision, Term } from '../../src/base/ids.js';
 import type { Batch } from '../../src/core/machine/batch.js';
-import type { Applied, Change } from '../../src/core/machine/types.js';
+import type { ApplyResult, KeyChange } from '../../src/core/machine/types.js';
 import { parseHistoryKey } from '../../src/core/model/config-keys.js';
 import type { KeyVersion } from '../../src/core/model/key-version.js';
 import type { KeyRange } from '../../src/replica/watch/types.js';
@@ -33,7 +33,7 @@ export class History {
   /** By index; [0] is unused. */
   readonly entries: AppliedEntry[] = [];
   /** By revision. */
-  readonly changes: (readonly Change[] | undefined)[] = [];
+  readonly changes: (readonly KeyChange[] | undefined)[] = [];
   readonly documents = new Map<string, DocumentVersion[]>();
   private readonly versions = new Map<Key, KeyVersion[]>();
 
@@ -44,7 +44,7 @@ export class History {
     return Math.max(0, this.entries.length - 1) as Index;
   }
 
-  describe(member: MemberId, by: Term, batch: Batch, applied: Applied): AppliedEntry {
+  describe(member: MemberId, by: Term, batch: Batch, applied: ApplyResult): AppliedEntry {
     const { meta } = applied;
     return {
       index: batch.index,
@@ -60,7 +60,7 @@ export class History {
     };
   }
 
-  add(entry: AppliedEntry, applied: Applied): void {
+  add(entry: AppliedEntry, applied: ApplyResult): void {
     this.entries[entry.index] = entry;
     for (const { revision, changes } of applied.changes) {
       this.changes[revision] = changes;

@@ -145,7 +145,7 @@ export class SimMember {
 
   /** The highest feature level that a peer has reported supporting, or 0 if the peer is not connected. */
   reportedLevel(by: MemberId): number {
-    return this.transport?.statusOf(by)?.knows ?? 0;
+    return this.transport?.statusOf(by)?.maxLevel ?? 0;
   }
 
   start(): void {

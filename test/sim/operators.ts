@@ -2,7 +2,7 @@
 import { QuorateError } from '../../src/base/errors.js';
 import type { MemberId } from '../../src/base/ids.js';
 import type { Random } from '../../src/base/random.js';
-import type { MemberChange, MemberInfo } from '../../src/replica/types.js';
+import type { MemberChangeRequest, MemberInfo } from '../../src/replica/types.js';
 import type { Calls } from './calls.js';
 import type { SimMember } from './members.js';
 import type { Roster } from './roster.js';
@@ -186,7 +186,7 @@ export class Operators {
   }
 
   /** Sends the change to a random member, and retries on another after a transient error. */
-  private change(change: MemberChange, tries = 1): void {
+  private change(change: MemberChangeRequest, tries = 1): void {
     const { world } = this;
     const up = this.roster.members.filter((member) => member.up);
     // Moves use a separate random stream, so that they do not affect a seed's other decisions.
@@ -228,7 +228,7 @@ export class Operators {
   }
 
   private onDone(
-    change: MemberChange,
+    change: MemberChangeRequest,
     id: MemberId,
     member: SimMember,
     replica: NonNullable<SimMember['replica']>,

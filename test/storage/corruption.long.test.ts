@@ -6,7 +6,7 @@ import { ExitCode, FatalError } from '../../src/base/errors.js';
 import { type ClusterId, revision } from '../../src/base/ids.js';
 import { KNOWN_LEVEL } from '../../src/base/levels.js';
 import { RecordBuffer } from '../../src/storage/record-buffer.js';
-import { begin, describe as describeKey, keys } from '../../src/storage/schema.js';
+import { beginRecord, describeKey, keys } from '../../src/storage/schema.js';
 import { Identity } from '../../src/wire/proto/gen/internal.js';
 import { contents, Directories, fill, flipByte, largestFile, levelStore, withRaw } from './directories.js';
 import { applied, entries, identity, member, write } from './samples.js';
@@ -192,7 +192,7 @@ describe('opening the wrong data directory', () => {
     );
     await withRaw(directory, async (db) => {
       const out = new RecordBuffer();
-      begin.single(out, keys.identity);
+      beginRecord.single(out, keys.identity);
       out.bytes(Identity.encode({ format: KNOWN_LEVEL + 1, ...identity }));
       out.finish();
       await db.put(out.key, out.value);

@@ -5,7 +5,7 @@ import path from 'node:path';
 import { Level } from 'level';
 import { clusterTime, index, revision } from '../../src/base/ids.js';
 import { LevelStore } from '../../src/storage/leveldb.js';
-import type { Files, Verified } from '../../src/storage/leveldb-files/open-files.js';
+import type { OpenFiles, VerifiedDatabase } from '../../src/storage/leveldb-files/open-files.js';
 import type { Store } from '../../src/storage/store.js';
 import { applied, drop, entries, entry, hardState, identity, lease, member, onePut, put, write } from './samples.js';
 
@@ -37,7 +37,7 @@ export class Directories {
   }
 }
 
-export function levelStore(directory: string, verified?: Promise<Verified>): LevelStore {
+export function levelStore(directory: string, verified?: Promise<VerifiedDatabase>): LevelStore {
   return new LevelStore(directory, {
     verified,
     onFatal: (error) => {
@@ -47,7 +47,7 @@ export function levelStore(directory: string, verified?: Promise<Verified>): Lev
 }
 
 /** Wraps files so that a store accepts them as the verified files of its directory. */
-export function verified(files: Files | undefined): Promise<Verified> {
+export function verified(files: OpenFiles | undefined): Promise<VerifiedDatabase> {
   return Promise.resolve({ take: async () => files });
 }
 
@@ -97,7 +97,7 @@ export async function fill(directory: string): Promise<void> {
  * Loads everything that a member would read from a directory.
  * @throws FatalError if the directory is corrupt
  */
-export async function contents(directory: string, verified?: Promise<Verified>): Promise<unknown> {
+export async function contents(directory: string, verified?: Promise<VerifiedDatabase>): Promise<unknown> {
   const store: Store = levelStore(directory, verified);
   const { boots, incarnation, ...state } = await store.open(identity);
   try {

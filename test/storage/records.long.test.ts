@@ -8,7 +8,7 @@ import { seededRandom } from '../../src/base/random.js';
 import { crc32c } from '../../src/storage/leveldb-files/crc32c.js';
 import { RecordBuffer } from '../../src/storage/record-buffer.js';
 import { checkedValue, decodeEntry, writeEntry, writeLease, writeOrigin } from '../../src/storage/records.js';
-import { begin, logKey, versionKey } from '../../src/storage/schema.js';
+import { beginRecord, logKey, versionKey } from '../../src/storage/schema.js';
 import { decodeVersion, writeVersion } from '../../src/storage/version-record.js';
 import * as wire from '../../src/wire/proto/gen/internal.js';
 import { entry, lease, version } from './samples.js';
@@ -120,7 +120,7 @@ test('leases, origins and entries match the messages in the .proto file', () => 
 test('the checksum covers key and value but not the generation', () => {
   const out = new RecordBuffer();
   const stored = [1, 2].map((generation) => {
-    begin.version(out, generation, 9, 1);
+    beginRecord.version(out, generation, 9, 1);
     writeVersion(out, version(9, 1));
     out.finish();
     return { key: Buffer.from(out.key), value: Buffer.from(out.value) };

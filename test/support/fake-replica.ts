@@ -20,7 +20,7 @@ import {
 } from '../../src/base/ids.js';
 import { silentLog } from '../../src/base/log.js';
 import { processMemory } from '../../src/base/memory/process-memory.js';
-import type { Request, Run } from '../../src/core/machine/batch.js';
+import type { CommandRequest, CommandRun } from '../../src/core/machine/batch.js';
 import type { Command } from '../../src/core/machine/commands/all.js';
 import { StateMachine } from '../../src/core/machine/state-machine.js';
 import type { Outcome, VersionRef, Write } from '../../src/core/machine/types.js';
@@ -31,17 +31,17 @@ import { decodeCommand } from '../../src/replica/codec/command-codec.js';
 import { Drains } from '../../src/replica/drains.js';
 import { createFaults } from '../../src/replica/faults-setup.js';
 import type { Alarm, AlarmKind } from '../../src/replica/monitor/alarms.js';
-import { Quota, type Space } from '../../src/replica/monitor/quota.js';
-import { Stages } from '../../src/replica/monitor/stages.js';
+import { type MemoryQuotaUsage, Quota } from '../../src/replica/monitor/quota.js';
+import { WriteStages } from '../../src/replica/monitor/stages.js';
 import { PeerQueries } from '../../src/replica/peer-queries.js';
 import type {
-  MemberChange,
+  MemberChangeRequest,
   MemberInfo,
   OutcomeCallback,
   Replica,
   ReplicaLoad,
   ReplicaStatus,
-  Waiting,
+  RequestHandle,
   ZnodeListener,
 } from '../../src/replica/types.js';
 import { StoredHistory } from '../../src/replica/watch/history.js';
@@ -55,7 +55,7 @@ import type { Snapshot } from '../../src/storage/store.js';
 const incarnation = 1;
 
 /** A pending request. `act` produces its response. */
-class PendingRequest implements Waiting {
+class PendingRequest implements RequestHandle {
   private timer: NodeJS.Timeout | undefined;
   private over = false;
 
@@ -109,7 +109,7 @@ export class FakeReplica implements Replica {
   isBehind = false;
   isCurrent = true;
   /** All requested membership changes. `onChange` decides their outcome. */
-  readonly changes: MemberChange[] = [];
+  readonly changes: MemberChangeRequest[] = [];
   onChange: () => Promise<void> = () => Promise.resolve();
   readonly machine: StateMachine;
   readonly hub: Hub;
@@ -128,7 +128,7 @@ export class FakeReplica implements Replica {
   readonly submitted: Command[] = [];
   /** The queue that each submitted command used. */
   readonly queues: (CommandQueue | undefined)[] = [];
-  readonly stages = new Stages(() => performance.now());
+  readonly stages = new WriteStages(() => performance.now());
   leader: MemberId | undefined = this.memberId;
   recovering = false;
   alarms: readonly Alarm[] = [];
@@ -231,7 +231,7 @@ export class FakeReplica implements Replica {
     this.quota.update(this.members, { bottleneck: () => this.memberId }, this.machine);
   }
 
-  get space(): Space {
+  get space(): MemoryQuotaUsage {
     return this.quota.space;
   }
 
@@ -247,9 +247,9 @@ export class FakeReplica implements Replica {
     queue?: CommandQueue,
     principal?: Principal,
     fingerprint = 0,
-  ): Waiting {
+  ): RequestHandle {
     this.queues.push(queue);
-    const take = (): Waiting =>
+    const take = (): RequestHandle =>
       this.take({ command, requestId, principal, fingerprint: fingerprint || undefined }, deadlineMs, done);
     const rejection =
       command.kind === 'bulk'
@@ -258,7 +258,7 @@ export class FakeReplica implements Replica {
     return rejection ? rejectUnlessRetry(this, rejection, requestId, deadlineMs, done, take, principal) : take();
   }
 
-  private take(request: Request, deadlineMs: number, done: OutcomeCallback): Waiting {
+  private take(request: CommandRequest, deadlineMs: number, done: OutcomeCallback): RequestHandle {
     this.submitted.push(request.command);
     const caller = new PendingRequest(
       this.callers,
@@ -273,18 +273,22 @@ export class FakeReplica implements Replica {
   /** There are no other members to notify. */
   announceCommit(): void {}
 
-  submitPacked(command: Uint8Array, deadlineMs: number, done: OutcomeCallback): Waiting {
+  submitPacked(command: Uint8Array, deadlineMs: number, done: OutcomeCallback): RequestHandle {
     const verdict = new QuotaGate(this.quota, () => this.machine).check(command, 0);
     return this.take(decodeCommand(verdict.kind === 'admit' ? verdict.bytes : command), deadlineMs, done);
   }
 
-  readBarrier(deadlineMs: number, done: (error: QuorateError | undefined) => void): Waiting {
+  readBarrier(deadlineMs: number, done: (error: QuorateError | undefined) => void): RequestHandle {
     const caller = new PendingRequest(this.callers, deadlineMs, done, () => done(undefined));
     this.schedule();
     return caller;
   }
 
-  waitForRevision(wanted: Revision, deadlineMs: number, done: (error: QuorateError | undefined) => void): Waiting {
+  waitForRevision(
+    wanted: Revision,
+    deadlineMs: number,
+    done: (error: QuorateError | undefined) => void,
+  ): RequestHandle {
     const caller = new PendingRequest(this.callers, deadlineMs, done, () => done(undefined));
     this.forRevision.set(caller, wanted);
     this.schedule();
@@ -308,7 +312,7 @@ export class FakeReplica implements Replica {
   }
 
   /** Waits for local subscribers only, since there are no other members. */
-  awaitSubscribers(...[query, deadlineMs, done]: Parameters<Replica['awaitSubscribers']>): Waiting {
+  awaitSubscribers(...[query, deadlineMs, done]: Parameters<Replica['awaitSubscribers']>): RequestHandle {
     const { memberId, subscribers } = this;
     const alone = { memberId, members: [{ id: memberId }], subscribers };
     const transport = { isConnected: () => false, send: () => {} };
@@ -366,7 +370,7 @@ export class FakeReplica implements Replica {
     return this.onTransfer(to);
   }
 
-  async changeMembership(change: MemberChange): Promise<MemberId> {
+  async changeMembership(change: MemberChangeRequest): Promise<MemberId> {
     this.changes.push(change);
     await this.onChange();
     if (change.kind !== 'add') return change.id;
@@ -421,7 +425,7 @@ export class FakeReplica implements Replica {
     }
   }
 
-  private run(request: Request): Outcome {
+  private run(request: CommandRequest): Outcome {
     const run = { member: this.memberId, incarnation, firstSequence: ++this.sequence, requests: [request] };
     const outcome = this.applyRuns([run])[0]?.outcome;
     if (!outcome) throw new Error('the state machine returned no outcome for a local command');
@@ -429,7 +433,7 @@ export class FakeReplica implements Replica {
   }
 
   private applyRuns(
-    runs: readonly Run[],
+    runs: readonly CommandRun[],
     era?: EraStart,
   ): readonly { readonly sequence: number; readonly outcome: Outcome }[] {
     const at = index(this.machine.appliedIndex + 1);

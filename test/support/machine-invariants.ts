@@ -5,7 +5,7 @@ import { since } from '../../src/base/levels.js';
 import { ABOVE_ALL_KEYS } from '../../src/base/ranges.js';
 import type { Parts } from '../../src/core/machine/parts.js';
 import type { StateMachine } from '../../src/core/machine/state-machine.js';
-import type { Applied, StateMachineMeta } from '../../src/core/machine/types.js';
+import type { ApplyResult, StateMachineMeta } from '../../src/core/machine/types.js';
 import { configKey, HISTORY_ROOT } from '../../src/core/model/config-keys.js';
 import { REGISTRY_ROOT, serviceOf } from '../../src/core/model/registry-keys.js';
 import { isOpen } from '../../src/core/model/releases/release.js';
@@ -14,7 +14,7 @@ import { isOpen } from '../../src/core/model/releases/release.js';
  * Checks the entry that was just applied. The cost is proportional to its changes.
  * @param before the state before the entry, if known
  */
-export function checkEntry(machine: StateMachine, { meta, changes }: Applied, before?: StateMachineMeta): void {
+export function checkEntry(machine: StateMachine, { meta, changes }: ApplyResult, before?: StateMachineMeta): void {
   const parts = machine['parts'];
   assert(!parts.keys.changed, 'an entry commits its last revision');
   assert(meta.compactedRevision <= meta.revision, 'only existing revisions are compacted');

@@ -4,7 +4,7 @@ import { assert } from '../../src/base/assert.js';
 import { diskFailure } from '../../src/storage/corruption.js';
 import type { Disk, DiskBatch, DiskRecord, DiskSnapshot, DiskUsage, Scan } from '../../src/storage/disk.js';
 import { RecordStore } from '../../src/storage/record-store.js';
-import type { Loss, StoreOptions } from '../../src/storage/store.js';
+import type { DataLoss, StoreOptions } from '../../src/storage/store.js';
 
 type Library = typeof sortedBtree;
 
@@ -54,7 +54,7 @@ export class MemoryDisk implements Disk {
   private state: 'closed' | 'open' | 'crashed' = 'closed';
   /** Earlier synced states, oldest first. `lose()` reverts to one of them. */
   private earlier: Records[] = [];
-  private loss: Loss | undefined;
+  private loss: DataLoss | undefined;
 
   constructor(
     private readonly options: MemoryDiskOptions = {},
@@ -100,7 +100,7 @@ export class MemoryDisk implements Disk {
     return next;
   }
 
-  async open(): Promise<Loss | undefined> {
+  async open(): Promise<DataLoss | undefined> {
     assert(this.state !== 'crashed', 'a crashed disk must be replaced by the result of crash()');
     if (this.state === 'open')
       throw diskFailure(this.directory, 'open', Object.assign(new Error('locked'), { code: 'LEVEL_LOCKED' }));

@@ -315,7 +315,7 @@ export class MemoryTransport implements Transport {
   }
 
   private get knownLevel(): number {
-    return this.options.peerStatus().knows;
+    return this.options.peerStatus().maxLevel;
   }
 
   /** @internal Whether each side supports the other's feature level. */

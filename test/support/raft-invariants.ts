@@ -6,12 +6,12 @@ import { assert } from '../../src/base/assert.js';
 import type { Index, MemberId, Term } from '../../src/base/ids.js';
 import { allMembers } from '../../src/core/raft/membership.js';
 import type { Raft } from '../../src/core/raft/raft.js';
-import type { Membership, Role } from '../../src/core/raft/types.js';
+import type { Membership, RaftRole } from '../../src/core/raft/types.js';
 
 /** The fields that `checkStep` compares. */
 export interface Observation {
   readonly id: MemberId;
-  readonly role: Role;
+  readonly role: RaftRole;
   readonly term: Term;
   readonly votedFor: MemberId | undefined;
   readonly leader: MemberId | undefined;

@@ -10,7 +10,7 @@ import { shellWord } from '../../base/text/shell-word.js';
 import { namesOf, neverJoined } from '../../member/ignored-edits.js';
 import type { Label } from '../../member/repair/label.js';
 import type { MemberSettings, Settings } from '../../member/settings/settings.js';
-import { areSeparate, committedHistory, type History } from '../../replica/transport/history.js';
+import { areSeparateClusters, type ClusterHistory, committedHistory } from '../../replica/transport/history.js';
 import { type Terminal, withCommandPath } from '../../terminal/terminal.js';
 
 /** Larger directories are slow to read, and none of them is empty. Their members compare them when they connect. */
@@ -38,7 +38,7 @@ export async function assertOneCluster({ members, file }: Settings, terminal: Te
   const { records = [], voters } = newest.membership;
   const unknown = neverJoined(empty, newest.membership);
   const others = holders.filter(
-    (each) => each.era.restoreId === newest.era.restoreId && areSeparate(historyOf(each), historyOf(newest)),
+    (each) => each.era.restoreId === newest.era.restoreId && areSeparateClusters(historyOf(each), historyOf(newest)),
   );
   if (others.length > 0) throw separateError([holders.filter((each) => !others.includes(each)), others], file);
   if (unknown.length > 0) {
@@ -66,7 +66,7 @@ async function warnAboutUnlisted(members: readonly MemberSettings[], terminal: T
   }
 }
 
-function historyOf({ membership, era }: Holder): History {
+function historyOf({ membership, era }: Holder): ClusterHistory {
   return committedHistory(membership, era);
 }
 

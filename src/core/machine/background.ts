@@ -13,8 +13,8 @@ import { compactReused } from './namespaces/handover.js';
 import type { Parts } from './parts.js';
 import { limitHistory, nextFloor } from './quotas/ceilings.js';
 import { settleEvacuations } from './registry/evacuating.js';
-import { releaseCopies } from './registry/held-copies.js';
 import { continueHealthResets } from './registry/passing.js';
+import { releaseRemoteInstances } from './registry/remote-preservation.js';
 import { releaseUnrenewed } from './registry/unrenewed.js';
 
 /** Returns the znode events of the whole entry, because changes to instances also change the znodes that mirror them. */
@@ -35,7 +35,7 @@ export function runBackgroundWork(
 function expireLeases(parts: Parts, batch: Batch, previousClock: ClusterTime): void {
   // These two only make leases due. They precede expiry, so that the instances leave in this same entry.
   releaseUnrenewed(parts, batch, previousClock);
-  releaseCopies(parts);
+  releaseRemoteInstances(parts);
   expire(parts, batch);
   // The commands may have added the first lease, and expiry may have removed the last.
   parts.resumption.observe(parts, batch.wallMs, false);
@@ -52,7 +52,7 @@ function updateInstances(parts: Parts, previousLevel: number): void {
 
 /** Covers the services that have changed since expiry. The next entry removes the instances, but cannot know them. */
 function shortenHolds(parts: Parts): void {
-  releaseCopies(parts);
+  releaseRemoteInstances(parts);
   if (parts.level >= since.sweptRecovery) parts.services.shortenRecoveredHolds(parts.clock);
 }
 

@@ -6,7 +6,7 @@ import type { EraStart } from '../model/era.js';
 import type { Command } from './commands/all.js';
 
 /** A decoded command with its client-chosen request id ('' = none). */
-export interface Request {
+export interface CommandRequest {
   readonly command: Command;
   readonly requestId: string;
   /** A hash of the request's operation and targets. A retry must have the same one, if both requests have one. */
@@ -18,11 +18,11 @@ export interface Request {
 /**
  * Consecutive commands from one incarnation of a member's process. Request i has the sequence number firstSequence + i.
  */
-export interface Run {
+export interface CommandRun {
   readonly member: MemberId;
   readonly incarnation: number;
   readonly firstSequence: number;
-  readonly requests: readonly Request[];
+  readonly requests: readonly CommandRequest[];
 }
 
 /** The leader's notice that a member cannot keep up with new connections, or recently could not. */
@@ -46,7 +46,7 @@ export interface Batch {
    * timestamps and to check token expiry and the window for rollbacks without review.
    */
   readonly wallMs: number;
-  readonly runs: readonly Run[];
+  readonly runs: readonly CommandRun[];
   readonly overload?: OverloadNotice | undefined;
   /** True while the leader cannot reach a member that may be running, and shortly afterward. */
   readonly partitioned?: true | undefined;

@@ -33,7 +33,7 @@ export const PARENT_BYTES = 300;
 /** The cost of a znode's link to an instance, with its entry in the index of links. */
 const LINK_BYTES = 320;
 
-export interface Contents {
+export interface FootprintCounts {
   /** The number of indexed keys (including deleted ones), the number of live keys, and the total length of all keys. */
   readonly keys: number;
   readonly live: number;
@@ -46,7 +46,7 @@ export interface Contents {
 }
 
 /** Returns the accounted memory in bytes. */
-export function memoryOf({ keys, live, characters, older, leases, leased, instances }: Contents): number {
+export function memoryOf({ keys, live, characters, older, leases, leased, instances }: FootprintCounts): number {
   return (
     keys * KEY_BYTES +
     characters +
@@ -74,6 +74,6 @@ export function memoryOfLink(instance: string): number {
 }
 
 /** Returns a lower bound on the bytes that a compaction would reclaim from deleted keys and superseded versions. */
-export function historyOf({ keys, live, older }: Pick<Contents, 'keys' | 'live' | 'older'>): number {
+export function historyBytesOf({ keys, live, older }: Pick<FootprintCounts, 'keys' | 'live' | 'older'>): number {
   return (keys - live) * KEY_BYTES + Math.max(0, older - (keys - live)) * VERSION_BYTES;
 }

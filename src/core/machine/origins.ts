@@ -3,7 +3,7 @@
  * does not know.
  */
 import type { MemberId } from '../../base/ids.js';
-import type { Run } from './batch.js';
+import type { CommandRun } from './batch.js';
 import type { Journal } from './kv/journal.js';
 import type { OriginState } from './types.js';
 
@@ -21,7 +21,7 @@ export class OriginTable {
    * of them if they come from an earlier process incarnation or follow a gap. A new incarnation starts at sequence
    * number 1.
    */
-  accept(run: Run): number {
+  accept(run: CommandRun): number {
     const length = run.requests.length;
     const known = this.origins.get(run.member);
     if (known !== undefined && run.incarnation < known.incarnation) return length;

@@ -3,10 +3,14 @@ import { since } from '../../base/levels.js';
 import { RESERVED_ROOT } from '../../base/ranges.js';
 import type { ChangeLog } from './changes/change-log.js';
 import type { Parts } from './parts.js';
-import type { Change } from './types.js';
+import type { KeyChange } from './types.js';
 
 /** Call this for every revision. One of raw keys costs only a prefix check. */
-export function deriveEvents({ instances, webhooks, level }: Parts, log: ChangeLog, changes: readonly Change[]): void {
+export function deriveEvents(
+  { instances, webhooks, level }: Parts,
+  log: ChangeLog,
+  changes: readonly KeyChange[],
+): void {
   const isLogged = level >= since.changeLog;
   const hasWebhooks = webhooks.all.length > 0;
   if (hasWebhooks) webhooks.now();

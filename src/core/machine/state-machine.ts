@@ -33,7 +33,7 @@ import { isForeignLease } from './auth/lease-permissions.js';
 import { authorize, scopeToUser } from './auth/permission.js';
 import { AuthTable } from './auth/table.js';
 import { runBackgroundWork } from './background.js';
-import type { Batch, Request, Run } from './batch.js';
+import type { Batch, CommandRequest, CommandRun } from './batch.js';
 import { type BoundsAt, boundsAt } from './bounds.js';
 import { BulkStreams, checkFreshPacket, type RunOperation } from './bulk-streams.js';
 import { CHANGE_LOG_RECORDS, ChangeLog, type ChangeLogView } from './changes/change-log.js';
@@ -58,7 +58,7 @@ import { RequestDeduplication } from './deduplication.js';
 import { newEntryState, noRequest } from './entry-state.js';
 import { EraTable } from './era.js';
 import { asError, failure, forRetries, forStorage } from './failure.js';
-import { type Contents, historyOf, memoryOf } from './footprint.js';
+import { type FootprintCounts, historyBytesOf, memoryOf } from './footprint.js';
 import { checkScope, scopes } from './gate.js';
 import type { Growth } from './growth.js';
 import { Compaction } from './kv/compaction.js';
@@ -83,7 +83,7 @@ import { pauseRevivedReleases } from './releases/revived.js';
 import { ReleaseTable } from './releases/table.js';
 import { deriveEvents } from './revision-events.js';
 import type {
-  Applied,
+  ApplyResult,
   ErrorResult,
   KeysQuery,
   KeysResult,
@@ -221,16 +221,16 @@ export class StateMachine {
   }
   /** The accounted memory of the state in bytes. It is the same on all members (footprint.ts). */
   get memoryBytes(): number {
-    return memoryOf(this.contents) + this.znodes.memoryBytes;
+    return memoryOf(this.footprintCounts) + this.znodes.memoryBytes;
   }
   /** The memory of large records, in addition to memoryBytes (surcharge.ts). */
   get surchargeBytes(): number {
     return this.keys.surcharges.total + this.auth.surchargeBytes;
   }
   get historyBytes(): number {
-    return historyOf(this.contents);
+    return historyBytesOf(this.footprintCounts);
   }
-  private get contents(): Contents {
+  private get footprintCounts(): FootprintCounts {
     const { leases, services } = this.parts;
     const { size: keys, live, characters, older } = this.keys.index;
     return { keys, live, characters, older, leases: leases.size, leased: leases.keys, instances: services.listed };
@@ -378,7 +378,7 @@ export class StateMachine {
    * work. Commands run before expiry, so a keep-alive in the entry saves a lease that the entry's clock would expire.
    * @param own returns true if this member has callers waiting for that origin's commands. Only those get outcomes.
    */
-  apply(batch: Batch, own: (member: MemberId, incarnation: number) => boolean): Applied {
+  apply(batch: Batch, own: (member: MemberId, incarnation: number) => boolean): ApplyResult {
     const { parts, journal } = this;
     const before = { clock: parts.clock, level: parts.level };
     this.beginEntry(batch);
@@ -441,7 +441,7 @@ export class StateMachine {
     this.parts.touchedWithSuspects.clear();
   }
 
-  private applyRun(run: Run, outcomes: { sequence: number; outcome: Outcome }[] | undefined): void {
+  private applyRun(run: CommandRun, outcomes: { sequence: number; outcome: Outcome }[] | undefined): void {
     const { requests } = run;
     this.parts.via = this.level >= since.leaseExtension ? run.member : undefined;
     for (let i = this.origins.accept(run); i < requests.length; i++) {
@@ -461,7 +461,7 @@ export class StateMachine {
   }
 
   /** Runs a request that has an id, or returns the cached outcome if it has already been applied. */
-  private applyOnce(request: Request): Outcome {
+  private applyOnce(request: CommandRequest): Outcome {
     const { requestId, command } = request;
     const fingerprint = this.level >= since.requestFingerprints ? request.fingerprint : undefined;
     const name = scopeToUser(this.auth, this.parts.principal, requestId);

@@ -125,7 +125,7 @@ export interface VersionRef {
   readonly sub: number;
 }
 
-export interface Change {
+export interface KeyChange {
   readonly current: KeyVersion;
   /**
    * The version that was replaced or deleted, or undefined if the key did not exist. Read it with StateMachine.read().
@@ -135,7 +135,7 @@ export interface Change {
 /** All changes of one revision in operation order. */
 export interface RevisionChanges {
   readonly revision: Revision;
-  readonly changes: readonly Change[];
+  readonly changes: readonly KeyChange[];
 }
 
 // ---- results ----
@@ -316,7 +316,7 @@ export interface StateMachineMeta {
 }
 
 /** The effects of applying one batch. */
-export interface Applied {
+export interface ApplyResult {
   readonly meta: StateMachineMeta;
   /**
    * The outcomes of this member's own requests (see StateMachine.apply). Duplicate and out-of-order requests have none.

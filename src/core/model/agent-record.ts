@@ -112,13 +112,13 @@ export interface NodeRecord {
   readonly external?: boolean;
   readonly checks?: readonly CheckRecord[];
   /** Present if the host runs `quorate agent`, even while that agent is down. */
-  readonly agent?: Declared;
+  readonly agent?: DeclaredIds;
   /** The reason why the stored node has no address. */
   readonly problem?: string;
 }
 
 /** The IDs of the services and checks in an agent's definition files. */
-export interface Declared {
+export interface DeclaredIds {
   readonly services: readonly string[];
   readonly checks: readonly string[];
 }

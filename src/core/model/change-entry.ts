@@ -9,7 +9,7 @@ import type { DocumentName } from './config-keys.js';
 import type { Grant } from './grant.js';
 
 /** The author of a change, and its reason. */
-export interface Authorship {
+export interface ChangeAuthor {
   /** The name that the caller stated. */
   readonly author?: string | undefined;
   readonly user?: string | undefined;
@@ -171,7 +171,7 @@ export interface Deregistration {
 }
 
 /** Something that the log records field by field. `namespace` is empty if it belongs to the whole cluster. */
-export type Resource = { readonly namespace: string; readonly name: string } & (
+export type LoggedResource = { readonly namespace: string; readonly name: string } & (
   | { readonly kind: 'access'; readonly type: 'user' | 'role' | 'token' | 'authentication' }
   | { readonly kind: 'issuer' | 'webhook' | 'encryption' | 'namespace' }
   | { readonly kind: 'quota'; readonly scope: QuotaTarget['scope'] }
@@ -184,7 +184,7 @@ export type Resource = { readonly namespace: string; readonly name: string } & (
 
 export type FieldValue = string | number | boolean | readonly string[] | undefined;
 
-export type ResourceChange = Resource & {
+export type ResourceChange = LoggedResource & {
   readonly action: 'added' | 'changed' | 'removed';
   /** A list has only the items that were removed (`before`) or added (`after`). A credential is `true` if it is set. */
   readonly fields: readonly {
@@ -206,7 +206,7 @@ export interface MemberChange {
 /** The note that the leader writes into a membership entry for the change log. */
 export interface MembershipNote {
   readonly atMs: number;
-  readonly changes: readonly (MemberChange & Authorship)[];
+  readonly changes: readonly (MemberChange & ChangeAuthor)[];
 }
 
 export interface RestoreChange {
@@ -238,11 +238,11 @@ export type NewEntry = (
   | MemberChange
   | RestoreChange
 ) &
-  Authorship &
+  ChangeAuthor &
   ChangeGroup &
   Pick<ChangeContext, 'undoes'> & { readonly namespace: string };
 
-export interface Stamp {
+export interface EntryStamp {
   /** Increases with every record. */
   readonly id: number;
   readonly revision: number;
@@ -250,7 +250,7 @@ export interface Stamp {
   readonly atMs: number;
 }
 
-export type ChangeEntry = NewEntry & Stamp;
+export type ChangeEntry = NewEntry & EntryStamp;
 
 /** Returns the keys of the documents that an entry is about. */
 export function keysOfEntry(entry: ChangeEntry): string[] {
@@ -268,7 +268,7 @@ export interface InstanceCounts {
 }
 
 /** A service's counts from `atMs` on. Changes in one direction within a few seconds share a point. */
-export interface UsablePoint extends InstanceCounts, Stamp {
+export interface UsablePoint extends InstanceCounts, EntryStamp {
   readonly namespace: string;
   readonly service: string;
   /** Set if usable instances were lost or more are failing: the number of usable instances before. */

@@ -18,7 +18,7 @@ export interface Era {
   readonly startedAtMs: number;
   readonly term: number;
   /** The revisions that forks have skipped, oldest first. Abandoned eras may have used them. */
-  readonly gaps: readonly Gap[];
+  readonly gaps: readonly RevisionGap[];
   /** The next version of each document and service setting that existed at the last fork is above this number. */
   readonly versionFloor: number;
   /** Identifies the latest restore. Members connect only if theirs are equal, because their other IDs may be. */
@@ -39,7 +39,7 @@ export interface EraStart {
 }
 
 /** The revisions between `after` and `before`, both exclusive. */
-export interface Gap {
+export interface RevisionGap {
   readonly after: number;
   readonly before: number;
   /** The version floor of the era that starts at `before`. Recorded from feature level `restoreInPlace` on. */

@@ -96,7 +96,7 @@ export function acceptsLifetime({ maxLifetimeMs }: Pick<Issuer, 'maxLifetimeMs'>
 }
 
 /** Explains how an issuer's URL differs from the one that a JWT or discovery document names, without quoting that. */
-export function nearMiss(url: string, named: unknown): string | undefined {
+export function describeUrlMismatch(url: string, named: unknown): string | undefined {
   if (typeof named !== 'string' || named === url) return undefined;
   if (named === `${url}/`) return 'the configured URL lacks the final slash';
   if (`${named}/` === url) return 'the configured URL has an extra final slash';

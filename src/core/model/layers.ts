@@ -16,7 +16,7 @@ export interface Layer {
 }
 
 /** The inputs that a layered document was merged from. Stored as JSON. */
-export interface Source {
+export interface LayeredSource {
   /** The layers, lowest precedence first. */
   readonly layers: readonly Layer[];
   /** The document's own values, verbatim. */

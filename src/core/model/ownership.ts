@@ -17,12 +17,12 @@ export const ADMIN_OWNER_ROOT = '/quorate/admin-owner/';
 export const DIRECTORY_ROOT = '/quorate/directory/';
 export const DIRECTORY_LOCK_ROOT = '/quorate/directory-lock/';
 
-export interface Resource {
+export interface ResourceRef {
   readonly kind: string;
   readonly name: string;
 }
 
-export interface OwnedResource extends Resource {
+export interface OwnedResource extends ResourceRef {
   readonly directory: string;
   /** Identifies the state in which the last apply left the resource. */
   readonly digest?: string;
@@ -63,13 +63,13 @@ export function isTenantKind(kind: string): boolean {
 }
 
 /** Returns undefined if the resource belongs to no namespace. */
-export function namespaceOfResource({ kind, name }: Resource): string | undefined {
+export function namespaceOfResource({ kind, name }: ResourceRef): string | undefined {
   if (kind === 'quota') return /^namespace ([^/]+)/.exec(name)?.[1];
   return isTenantKind(kind) || kind === 'policy' || kind === 'namespace' ? name.split('/', 1)[0] : undefined;
 }
 
 /** Returns the permission to read or to change a resource. Any kind that is not listed needs `admin`. */
-export function permissionFor(verb: 'read' | 'write', { kind, name }: Resource): RequiredPermission {
+export function permissionFor(verb: 'read' | 'write', { kind, name }: ResourceRef): RequiredPermission {
   const { namespace, key } = splitNamespace(name) ?? { namespace: name, key: '*' };
   if (kind === 'document') return need.document(verb, namespace, key);
   if (kind === 'service') return need.service(verb === 'read' ? 'read' : 'manage', namespace, key);
@@ -83,11 +83,11 @@ export function ownerKey(resource: OwnedResource): Key {
 }
 
 /** Returns the range that holds a resource's ownership record, if it has one. */
-export function ownerRange(resource: Resource): { readonly key: Key; readonly end: Key } {
+export function ownerRange(resource: ResourceRef): { readonly key: Key; readonly end: Key } {
   return prefixRange(ownerPrefix(resource));
 }
 
-function ownerPrefix({ kind, name }: Resource): Key {
+function ownerPrefix({ kind, name }: ResourceRef): Key {
   return keyOfText(`${isTenantKind(kind) ? OWNER_ROOT : ADMIN_OWNER_ROOT}${name}\0${kind}\0`);
 }
 

@@ -37,7 +37,7 @@ export interface ProposedChange extends DocumentName {
 }
 
 /** When and how a proposal is to be published. */
-export interface Terms {
+export interface ProposalTerms {
   /** When to publish and when to undo the changes, in Unix milliseconds. 0 means not scheduled. */
   readonly atMs: number;
   readonly untilMs: number;
@@ -55,7 +55,7 @@ export interface Proposal {
   readonly id: Revision;
   readonly changes: readonly ProposedChange[];
   readonly again: boolean;
-  readonly terms: Terms;
+  readonly terms: ProposalTerms;
   readonly author: string;
   readonly comment: string;
   readonly proposedAtMs: number;

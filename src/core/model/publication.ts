@@ -1,14 +1,14 @@
 /** A publication is an atomic set of document changes, in its log form: merged, validated and with final values. */
 import type { Revision } from '../../base/ids.js';
 import { need, type RequiredPermission } from './grant.js';
-import type { Source } from './layers.js';
+import type { LayeredSource } from './layers.js';
 
 export interface ConfigContent {
   readonly value: Uint8Array;
   readonly contentType: string;
   readonly sha256: string;
   /** For a layered document, the layers and own values that the value was merged from. */
-  readonly source?: Source | undefined;
+  readonly source?: LayeredSource | undefined;
 }
 
 export interface ConfigChange {

@@ -22,12 +22,12 @@ export function patternText({ namespace, name, isPrefix }: Pattern): string {
   return `${namespace}/${name}${isPrefix ? '*' : ''}`;
 }
 
-export interface Selection {
+export interface ServiceSelection {
   readonly patterns: readonly Pattern[];
   readonly excluded?: readonly Pattern[] | undefined;
 }
 
-export function selects({ patterns, excluded = [] }: Selection, namespace: string, service: string): boolean {
+export function selects({ patterns, excluded = [] }: ServiceSelection, namespace: string, service: string): boolean {
   return matchesAny(patterns, namespace, service) && !matchesAny(excluded, namespace, service);
 }
 

@@ -71,11 +71,11 @@ export interface Token {
   /** Set for a workload rule: a token without a secret, which JWTs with matching claims authenticate as. */
   readonly rule?: Rule | undefined;
   /** Set for a token that a workload got in exchange for a JWT. `parent` is the rule. */
-  readonly derived?: { readonly parent: Principal; readonly subject: Subject } | undefined;
+  readonly derived?: { readonly parent: Principal; readonly subject: JwtSubject } | undefined;
 }
 
 /** The claims that identify a JWT's bearer in the audit log. */
-export interface Subject {
+export interface JwtSubject {
   readonly sub?: string | undefined;
   /** The pod or the CI run, such as `pod api-5d9c`. */
   readonly workload?: string | undefined;

@@ -51,7 +51,11 @@ export interface Webhook extends WebhookSettings {
  * @param namespace undefined for an alarm or a token. A webhook that is limited to namespaces gets such events only if
  * it names them.
  */
-export function wants({ events, namespaces }: WebhookSettings, type: WebhookEventType, namespace?: string): boolean {
+export function matchesEvent(
+  { events, namespaces }: WebhookSettings,
+  type: WebhookEventType,
+  namespace?: string,
+): boolean {
   const isNamed = events.includes(type) || events.includes(`${type.slice(0, type.indexOf('.'))}.*`);
   if (!isNamed && !events.includes(MATCH_ALL)) return false;
   return namespaces.includes(MATCH_ALL) || (namespace === undefined ? isNamed : namespaces.includes(namespace));

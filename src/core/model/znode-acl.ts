@@ -4,12 +4,12 @@ import { limits } from '../../base/limits.js';
 
 export const Permission = { read: 1, write: 2, create: 4, delete: 8, admin: 16, all: 31 } as const;
 
-export interface Identity {
+export interface ZnodeIdentity {
   readonly scheme: string;
   readonly id: string;
 }
 
-export interface AclEntry extends Identity {
+export interface AclEntry extends ZnodeIdentity {
   readonly permissions: number;
 }
 
@@ -18,13 +18,13 @@ export type Acl = readonly AclEntry[];
 export const OPEN_ACL: Acl = [{ permissions: Permission.all, scheme: 'world', id: 'anyone' }];
 export const READ_ONLY_ACL: Acl = [{ permissions: Permission.read, scheme: 'world', id: 'anyone' }];
 /** The identity of administrators, which bypasses all ACLs. */
-export const SUPER: Identity = { scheme: 'super', id: '' };
+export const SUPER: ZnodeIdentity = { scheme: 'super', id: '' };
 
 /**
  * Returns true if the ACL gives the permission to one of the identities.
  * @param permissions a bit mask. Any one of its permissions is enough.
  */
-export function permits(acl: Acl, permissions: number, identities: readonly Identity[]): boolean {
+export function permits(acl: Acl, permissions: number, identities: readonly ZnodeIdentity[]): boolean {
   if (acl === OPEN_ACL || identities.some(({ scheme }) => scheme === SUPER.scheme)) return true;
   return acl.some(
     (entry) =>
@@ -33,7 +33,7 @@ export function permits(acl: Acl, permissions: number, identities: readonly Iden
   );
 }
 
-function matches(entry: Identity, { scheme, id }: Identity): boolean {
+function matches(entry: ZnodeIdentity, { scheme, id }: ZnodeIdentity): boolean {
   if (entry.scheme !== scheme) return false;
   if (scheme !== 'ip') return entry.id === id;
   const [network, caller] = [subnetOf(entry.id), subnetOf(id)];
@@ -51,7 +51,7 @@ function subnetOf(text: string): { address: number; bits: number } | undefined {
  * Resolves an ACL from a client to its stored form. Returns undefined if the ACL is invalid.
  * @param own the caller's identities, which replace entries with the `auth` scheme
  */
-export function resolvedAcl(sent: Acl, own: readonly Identity[]): Acl | undefined {
+export function resolvedAcl(sent: Acl, own: readonly ZnodeIdentity[]): Acl | undefined {
   if (isOpen(sent)) return OPEN_ACL;
   if (!fitsLimits(sent)) return undefined;
   const distinct = new Map(sent.map((entry) => [`${entry.permissions} ${entry.scheme} ${entry.id}`, entry]));
@@ -66,7 +66,7 @@ export function fitsLimits(acl: Acl): boolean {
   return acl.every(({ scheme, id }) => scheme.length + id.length <= limits.znodeIdentityLength);
 }
 
-export function isKnownIdentity({ scheme, id }: Identity): boolean {
+export function isKnownIdentity({ scheme, id }: ZnodeIdentity): boolean {
   if (scheme === 'world') return id === 'anyone';
   if (scheme === 'digest') return /^[^:]*:[^:]+$/.test(id);
   if (scheme === 'ip') return subnetOf(id) !== undefined;

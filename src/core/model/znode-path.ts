@@ -23,7 +23,7 @@ export function isPath(key: Key): boolean {
 }
 
 /** The only validation that ZooKeeper does on a path before it looks up the parent. */
-export function namesParent(path: Key): boolean {
+export function hasParentPath(path: Key): boolean {
   return path.includes('/') && !path.includes('\0');
 }
 

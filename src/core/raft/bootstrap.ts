@@ -31,7 +31,7 @@ export function awaitsFirstCommit(raft: RaftState, commit = raft.commit): boolea
 }
 
 /** Drops a log of which nothing is committed, and starts to recover. */
-export function startOver(raft: RaftState): void {
+export function discardUncommittedLog(raft: RaftState): void {
   assert(raft.role === 'follower' && raft.commit === 0, 'only a follower without committed entries can start over');
   raft.log.truncateFrom(1 as Index);
   raft.persistence.lower(0 as Index);

@@ -2,7 +2,7 @@
 import { assert } from '../../base/assert.js';
 import type { Index, MemberId } from '../../base/ids.js';
 import { promoteLearners } from './change.js';
-import { ticksForDisks } from './disk-pace.js';
+import { diskGraceTicks } from './disk-latency.js';
 import type { Progress } from './progress.js';
 import { isQuorum } from './quorum.js';
 import { endReadRound } from './read-index.js';
@@ -83,7 +83,7 @@ export function onLeaderTick(raft: RaftState): void {
   }
   onTransferTick(raft);
   const { log, now, options } = raft;
-  const roundTicks = options.electionTicks + ticksForDisks(raft);
+  const roundTicks = options.electionTicks + diskGraceTicks(raft);
   for (const progress of raft.progress.values()) progress.updateCatchUp(now, log.last, roundTicks);
   promoteLearners(raft);
   raft.heartbeatElapsed++;

@@ -11,7 +11,7 @@
  */
 import { assert } from '../../base/assert.js';
 import type { Index, Term } from '../../base/ids.js';
-import type { Entry, Restored } from './types.js';
+import type { Entry, RestoredState } from './types.js';
 
 /** A run of entries with the same term. It extends from `first` to the start of the next run. */
 interface TermRun {
@@ -41,7 +41,7 @@ export class Log {
   private recentBudget = 0;
   private recentLast = 0;
 
-  constructor(restored: Restored) {
+  constructor(restored: RestoredState) {
     const { start, lastIndex, lastTerm, tail } = restored;
     this.startIndex = start.index;
     this.startTerm = start.term;

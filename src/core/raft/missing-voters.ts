@@ -8,7 +8,7 @@ import { isVoter } from './membership.js';
 import type { RaftState } from './state.js';
 import type { PreVoteRequest } from './types.js';
 
-export function onCampaigner(raft: RaftState, { from, lastIndex, lastTerm }: PreVoteRequest): void {
+export function noteCandidateLog(raft: RaftState, { from, lastIndex, lastTerm }: PreVoteRequest): void {
   if (raft.log.isUpToDate(lastIndex, lastTerm)) raft.latestCampaigner = from;
 }
 

@@ -1,6 +1,6 @@
 /** The leader's view of one follower's replication progress, including in-flight appends. */
 import type { Index, Term } from '../../base/ids.js';
-import type { EntriesWanted } from './types.js';
+import type { EntryLoadRequest } from './types.js';
 
 /**
  * - probe: the match index is unknown, so the leader sends one append at a time to find it.
@@ -30,7 +30,7 @@ export class Progress {
   /** The highest commit index sent to the follower in an append since its replication state last changed. */
   sentCommit = 0 as Index;
   /** The entries being loaded from disk for this follower. */
-  loading: EntriesWanted | undefined = undefined;
+  loading: EntryLoadRequest | undefined = undefined;
   /**
    * The last entry loaded from disk for this follower. It supplies prevTerm when the log has no such term in memory.
    */

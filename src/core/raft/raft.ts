@@ -7,7 +7,7 @@
  */
 import { assert, unreachable } from '../../base/assert.js';
 import type { Index, MemberId, Term } from '../../base/ids.js';
-import { awaitsFirstCommit, startOver } from './bootstrap.js';
+import { awaitsFirstCommit, discardUncommittedLog } from './bootstrap.js';
 import {
   campaignEarly,
   onElectionTimeout,
@@ -18,7 +18,7 @@ import {
   resendVoteRequest,
 } from './candidate.js';
 import { changeMembership } from './change.js';
-import { awaitsDisks, type Pace, paceOf } from './disk-pace.js';
+import { awaitsDisks, type DiskLatency, diskLatencyOf } from './disk-latency.js';
 import {
   onAppendRequest,
   onHeartbeat,
@@ -45,8 +45,8 @@ import { RaftState } from './state.js';
 import { onTransferRequest, transferLeadership } from './transfer.js';
 import type {
   ChangeResult,
-  EntriesWanted,
   Entry,
+  EntryLoadRequest,
   FollowerStatus,
   Membership,
   MembershipChange,
@@ -54,7 +54,7 @@ import type {
   RaftOptions,
   RaftStatus,
   Ready,
-  Restored,
+  RestoredState,
   SnapshotMeta,
 } from './types.js';
 import { onPreVoteRequest, onVoteRequest } from './voting.js';
@@ -63,7 +63,7 @@ export class Raft {
   /** Exposed only for invariant checks and tests. */
   readonly state: RaftState;
 
-  constructor(options: RaftOptions, restored: Restored) {
+  constructor(options: RaftOptions, restored: RestoredState) {
     this.state = new RaftState(options, restored);
   }
 
@@ -182,9 +182,9 @@ export class Raft {
    * Reports that the cluster has a history that this member's log is not part of, so the member may have lost data.
    * Nothing in its log may be committed.
    */
-  startOver(): void {
+  discardUncommittedLog(): void {
     this.forgetLeader();
-    startOver(this.state);
+    discardUncommittedLog(this.state);
   }
 
   /** Reports a new connection to a member. Messages sent earlier may have been lost. */
@@ -222,10 +222,10 @@ export class Raft {
   }
 
   /**
-   * Delivers the entries for an EntriesWanted, which must be the same object. `entries` is empty if they were
+   * Delivers the entries for an EntryLoadRequest, which must be the same object. `entries` is empty if they were
    * compacted.
    */
-  entriesLoaded(wanted: EntriesWanted, entries: readonly Entry[]): void {
+  entriesLoaded(wanted: EntryLoadRequest, entries: readonly Entry[]): void {
     const raft = this.state;
     if (wanted.for !== 'apply') {
       onEntriesLoaded(raft, wanted.for, wanted, entries);
@@ -291,8 +291,8 @@ export class Raft {
   }
 
   /** Returns this member's disk latency relative to the other members. */
-  pace(): Pace {
-    return paceOf(this.state);
+  diskLatency(): DiskLatency {
+    return diskLatencyOf(this.state);
   }
 
   /** Returns true if ready() has work to return. */

@@ -5,7 +5,7 @@
  */
 import type { Index, MemberId } from '../../base/ids.js';
 import { isQuorum } from './quorum.js';
-import type { RaftState, Read } from './state.js';
+import type { PendingRead, RaftState } from './state.js';
 import type { ReadIndexReply, ReadIndexRequest } from './types.js';
 
 /** Requests a read index for a caller on this member. */
@@ -87,7 +87,7 @@ export function expireForwardedReads(raft: RaftState): void {
   }
 }
 
-function respond(raft: RaftState, read: Read, index: Index, rejected: boolean): void {
+function respond(raft: RaftState, read: PendingRead, index: Index, rejected: boolean): void {
   const { from, token } = read;
   if (from === raft.id) raft.readStates.push({ token, index, failed: rejected });
   else raft.send({ kind: 'readIndexReply', from: raft.id, to: from, term: raft.term, token, index, refused: rejected });

@@ -4,7 +4,7 @@ import { onMembershipCommitted } from './change.js';
 import type { Progress } from './progress.js';
 import { reachedByQuorum } from './quorum.js';
 import type { RaftState } from './state.js';
-import type { EntriesWanted, Entry } from './types.js';
+import type { Entry, EntryLoadRequest } from './types.js';
 
 const none: readonly Entry[] = [];
 
@@ -89,7 +89,12 @@ function load(raft: RaftState, to: MemberId, progress: Progress, first: Index): 
 /**
  * Sends the entries requested by `load`. If they have since been compacted, `entries` is empty and a snapshot follows.
  */
-export function onEntriesLoaded(raft: RaftState, to: MemberId, wanted: EntriesWanted, entries: readonly Entry[]): void {
+export function onEntriesLoaded(
+  raft: RaftState,
+  to: MemberId,
+  wanted: EntryLoadRequest,
+  entries: readonly Entry[],
+): void {
   const progress = raft.progress.get(to);
   if (progress === undefined || progress.loading !== wanted) return;
   progress.loading = undefined;

@@ -12,19 +12,19 @@ import { Persistence } from './persistence.js';
 import type { Progress } from './progress.js';
 import { Recovery } from './recovery.js';
 import type {
-  EntriesWanted,
   Entry,
+  EntryLoadRequest,
   HardState,
   Membership,
   RaftMessage,
   RaftOptions,
-  Restored,
-  Role,
+  RaftRole,
+  RestoredState,
   SnapshotMeta,
 } from './types.js';
 
 /** A pending linearizable read. `from` is the requesting member, which may be this one. */
-export interface Read {
+export interface PendingRead {
   readonly from: MemberId;
   readonly token: number;
 }
@@ -37,7 +37,7 @@ export interface ReadState {
 
 export class RaftState {
   readonly id: MemberId;
-  role: Role = 'follower';
+  role: RaftRole = 'follower';
   term: Term;
   votedFor: MemberId | undefined;
   leader: MemberId | undefined = undefined;
@@ -80,7 +80,7 @@ export class RaftState {
   preVoteRounds = 0;
   /**
    * The candidate that this member last supported, possibly itself, and when. Cleared on leader contact. See
-   * disk-pace.ts.
+   * disk-latency.ts.
    */
   supported: { readonly candidate: MemberId; readonly since: number } | undefined = undefined;
 
@@ -102,8 +102,8 @@ export class RaftState {
   outpacedAt: number | undefined = undefined;
 
   /** Leader only: the reads waiting for the next ReadIndex round, and the reads in the current round. */
-  waitingReads: Read[] = [];
-  roundReads: Read[] = [];
+  waitingReads: PendingRead[] = [];
+  roundReads: PendingRead[] = [];
   /** The number of the latest ReadIndex round. */
   readRound = 0;
   readRoundIndex = 0 as Index;
@@ -120,7 +120,7 @@ export class RaftState {
   messagesAfterPersist: RaftMessage[] = [];
   readStates: ReadState[] = [];
   snapshotsWanted: MemberId[] = [];
-  entriesWanted: EntriesWanted[] = [];
+  entriesWanted: EntryLoadRequest[] = [];
   install: SnapshotMeta | undefined = undefined;
   statusChanged = true;
   /** Followers only: the match index to acknowledge to the current leader in the next Ready. */
@@ -128,7 +128,7 @@ export class RaftState {
   /** The hard state most recently handed to storage. */
   handedHardState: HardState;
   /** The committed entries being loaded from disk for applying, and the ones that have been loaded. */
-  applyLoading: EntriesWanted | undefined = undefined;
+  applyLoading: EntryLoadRequest | undefined = undefined;
   applyLoaded: readonly Entry[] | undefined = undefined;
 
   /** Returns a member's match index for the commit quorum. For the leader itself, that is its persisted index. */
@@ -137,7 +137,7 @@ export class RaftState {
 
   constructor(
     readonly options: RaftOptions,
-    restored: Restored,
+    restored: RestoredState,
   ) {
     this.id = options.id;
     const { hardState } = restored;

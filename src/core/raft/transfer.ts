@@ -2,7 +2,7 @@
  * Leadership transfer (dissertation §3.10): stop accepting new entries, bring the target up to date, send TimeoutNow.
  */
 import type { MemberId } from '../../base/ids.js';
-import { ticksForDisks } from './disk-pace.js';
+import { diskGraceTicks } from './disk-latency.js';
 import { isVoter } from './membership.js';
 import type { RaftState } from './state.js';
 import type { TransferRequest } from './types.js';
@@ -60,7 +60,7 @@ export function bestSuccessor(raft: RaftState): MemberId | undefined {
  */
 function transferTicks(raft: RaftState): number {
   const { electionTicks } = raft.options;
-  return raft.outpacedAt === undefined ? electionTicks + ticksForDisks(raft) : electionTicks;
+  return raft.outpacedAt === undefined ? electionTicks + diskGraceTicks(raft) : electionTicks;
 }
 
 /** Sends TimeoutNow if the target has the whole log. It is resent with each heartbeat in case it is lost. */

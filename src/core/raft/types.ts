@@ -215,7 +215,7 @@ export type RaftMessage =
   | TimeoutNow
   | TransferRequest;
 
-export type Role = 'follower' | 'preCandidate' | 'candidate' | 'leader';
+export type RaftRole = 'follower' | 'preCandidate' | 'candidate' | 'leader';
 
 export interface RaftOptions {
   readonly id: MemberId;
@@ -237,7 +237,7 @@ export interface RaftOptions {
 }
 
 /** The state that the replica restored from disk. */
-export interface Restored {
+export interface RestoredState {
   readonly hardState: HardState;
   /** The snapshot position at which the log starts. */
   readonly start: SnapshotMeta;
@@ -261,7 +261,7 @@ export interface Restored {
  * A request to load the entries from `first` to `last` inclusive from disk: at most `maxBytes` of data, but at least
  * one entry. Pass this same object to entriesLoaded().
  */
-export interface EntriesWanted {
+export interface EntryLoadRequest {
   readonly for: 'apply' | MemberId;
   readonly first: Index;
   readonly last: Index;
@@ -290,7 +290,7 @@ export interface Ready {
   readonly install: SnapshotMeta | undefined;
   /** The followers that need a snapshot. The replica streams one to each and then calls snapshotSent(). */
   readonly snapshotsWanted: readonly MemberId[];
-  readonly entriesWanted: readonly EntriesWanted[];
+  readonly entriesWanted: readonly EntryLoadRequest[];
   /** True if the role, term or leader has changed. */
   readonly statusChanged: boolean;
   /** Pass this to persisted() once `entries` and `hardState` are durable. Undefined if there is nothing to persist. */
@@ -308,7 +308,7 @@ export interface FollowerStatus {
 
 export interface RaftStatus {
   readonly id: MemberId;
-  readonly role: Role;
+  readonly role: RaftRole;
   readonly term: Term;
   readonly leader: MemberId | undefined;
   readonly commit: Index;

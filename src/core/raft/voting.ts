@@ -1,16 +1,16 @@
 /** Handlers for vote and pre-vote requests. They apply in every role. */
 import type { MemberId } from '../../base/ids.js';
 import { mustNotBootstrap } from './bootstrap.js';
-import { awaitsDisks, supportCandidate } from './disk-pace.js';
+import { awaitsDisks, supportCandidate } from './disk-latency.js';
 import { isReadReplica } from './membership.js';
-import { onCampaigner } from './missing-voters.js';
+import { noteCandidateLog } from './missing-voters.js';
 import type { RaftState } from './state.js';
 import type { PreVoteRequest, VoteRequest } from './types.js';
 
 /** Replies whether this member would vote for the sender. Changes neither the term nor the vote (dissertation §9.6). */
 export function onPreVoteRequest(raft: RaftState, message: PreVoteRequest): void {
   if (mustNotBootstrap(raft, message.lastIndex)) return;
-  onCampaigner(raft, message);
+  noteCandidateLog(raft, message);
   if (mayCampaignAsLearner(raft) && !raft.log.isUpToDate(message.lastIndex, message.lastTerm))
     raft.blocksCandidate = true;
   const open = message.term > raft.term || (message.term === raft.term && canVoteFor(raft, message.from));

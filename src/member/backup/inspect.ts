@@ -5,7 +5,7 @@ import { CHILD_BYTES, memoryOf, memoryOfZnode } from '../../core/machine/footpri
 import type { LeaseState } from '../../core/machine/types.js';
 import { REGISTRY_ROOT } from '../../core/model/registry-keys.js';
 import { decodeSnapshotRecord, decodeStoredMeta, type StoredMeta } from '../../storage/records.js';
-import { GENERATION_BYTES, Kind } from '../../storage/schema.js';
+import { GENERATION_BYTES, RecordKind } from '../../storage/schema.js';
 import type { SnapshotFileMetadata } from '../../storage/snapshot-file-layout.js';
 import type { SnapshotRecord } from '../../storage/store.js';
 import { DecodeError } from '../../wire/proto/decode-error.js';
@@ -89,7 +89,7 @@ class RecordCounter {
   constructor(private readonly onRecord: OnRecord | undefined) {}
 
   add({ key, value }: RawRecord): void {
-    if (key.length === 1 && key[0] === Kind.state) {
+    if (key.length === 1 && key[0] === RecordKind.state) {
       this.state = decodeStoredMeta(value);
       return;
     }

@@ -6,7 +6,7 @@ import type { KeyVersion } from '../../core/model/key-version.js';
 import { instanceOverrideRoots, REGISTRY_ROOT } from '../../core/model/registry-keys.js';
 import { RecordBuffer } from '../../storage/record-buffer.js';
 import { writeLease } from '../../storage/records.js';
-import { Kind } from '../../storage/schema.js';
+import { RecordKind } from '../../storage/schema.js';
 import type { RawRecord } from './snapshot-records.js';
 
 /**
@@ -61,6 +61,9 @@ export function leaseRecords(leases: ReadonlyMap<LeaseId, LeaseState>): RawRecor
     .map(([id, lease]) => {
       out.start(0);
       writeLease(out, lease);
-      return { key: Buffer.concat([Buffer.of(Kind.lease), Buffer.from(id, 'latin1')]), value: Buffer.from(out.value) };
+      return {
+        key: Buffer.concat([Buffer.of(RecordKind.lease), Buffer.from(id, 'latin1')]),
+        value: Buffer.from(out.value),
+      };
     });
 }

@@ -22,7 +22,7 @@ import { AUDIT_HEAD_RECORDS } from '../../core/model/audit-head.js';
 import { ERA_RECORD, type Era, noEra, restoredEra } from '../../core/model/era.js';
 import type { HardState, Membership, SnapshotMeta } from '../../core/raft/types.js';
 import { encodeStoredMeta, eraIn, type StoredMeta } from '../../storage/records.js';
-import { Kind } from '../../storage/schema.js';
+import { RecordKind } from '../../storage/schema.js';
 import type { Store } from '../../storage/store.js';
 import { memberIdOf, restoreIdOf } from '../settings/identity.js';
 import type { MemberSettings, Settings } from '../settings/settings.js';
@@ -239,7 +239,7 @@ export async function restoreInto(
 }
 
 function eraRecord(era: Era): RawRecord {
-  const key = Buffer.concat([Buffer.of(Kind.named), Buffer.from(ERA_RECORD)]);
+  const key = Buffer.concat([Buffer.of(RecordKind.named), Buffer.from(ERA_RECORD)]);
   return { key, value: Buffer.from(JSON.stringify(era)) };
 }
 
@@ -248,9 +248,12 @@ function eraRecord(era: Era): RawRecord {
  * heads, and the state of bulk streams, which would wait forever for the packets that the backup lacks.
  */
 function rewriteRecord(record: RawRecord, state: StoredMeta): Buffer[] {
-  if (record.key[0] === Kind.state) return [frameRecord({ key: record.key, value: encodeStoredMeta(state) })];
-  const isAuditHead = record.key[0] === Kind.named && record.key.toString('latin1', 1).startsWith(AUDIT_HEAD_RECORDS);
-  return isAuditHead || record.key[0] === Kind.origin || record.key[0] === Kind.bulk ? [] : [frameRecord(record)];
+  if (record.key[0] === RecordKind.state) return [frameRecord({ key: record.key, value: encodeStoredMeta(state) })];
+  const isAuditHead =
+    record.key[0] === RecordKind.named && record.key.toString('latin1', 1).startsWith(AUDIT_HEAD_RECORDS);
+  return isAuditHead || record.key[0] === RecordKind.origin || record.key[0] === RecordKind.bulk
+    ? []
+    : [frameRecord(record)];
 }
 
 async function moveIntoPlace(staging: string, directory: string): Promise<void> {

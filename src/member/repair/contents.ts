@@ -14,7 +14,15 @@ import {
   decodeStoredMeta,
   type StoredMeta,
 } from '../../storage/records.js';
-import { describe, GENERATION_BYTES, generationKey, indexOf, Kind, keys, Prefix } from '../../storage/schema.js';
+import {
+  describeKey,
+  GENERATION_BYTES,
+  generationKey,
+  indexOf,
+  keys,
+  Prefix,
+  RecordKind,
+} from '../../storage/schema.js';
 import type { Identity, SnapshotRecord } from '../../storage/store.js';
 import { DecodeError } from '../../wire/proto/decode-error.js';
 import * as wire from '../../wire/proto/gen/internal.js';
@@ -60,7 +68,7 @@ export async function forEachRecord(
         await visit(key, checkedValue(key, stored));
       } catch (error) {
         if (!(error instanceof DecodeError)) throw error;
-        damaged.push(describe(key));
+        damaged.push(describeKey(key));
       }
     }
   }
@@ -159,7 +167,7 @@ export class MachineContents {
    * revision. @throws DecodeError
    */
   add(key: Buffer, value: Buffer): void {
-    if (key.length === GENERATION_BYTES + 1 && key[GENERATION_BYTES] === Kind.state) {
+    if (key.length === GENERATION_BYTES + 1 && key[GENERATION_BYTES] === RecordKind.state) {
       this.state = decodeStoredMeta(value);
       return;
     }

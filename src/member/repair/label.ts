@@ -3,7 +3,7 @@
 import { ERA_RECORD, type Era, noEra } from '../../core/model/era.js';
 import type { Membership } from '../../core/raft/types.js';
 import { decodeSnapshotRecord, decodeStoredMeta, eraIn } from '../../storage/records.js';
-import { after, generationKey, Kind, keys, Prefix, stateKey } from '../../storage/schema.js';
+import { generationKey, keyAfter, keys, Prefix, RecordKind, stateKey } from '../../storage/schema.js';
 import * as wire from '../../wire/proto/gen/internal.js';
 import { forEachRecord } from './contents.js';
 import { ReadableFiles } from './readable-files.js';
@@ -22,7 +22,7 @@ export async function readLabel(directory: string): Promise<Label | undefined> {
   if (files.files.some(({ problem }) => problem !== undefined)) return undefined;
   const read = async <T>(key: Buffer, decode: (value: Buffer, key: Buffer) => T): Promise<T | undefined> => {
     let found: T | undefined;
-    await forEachRecord(files, key, after(key), [], (_key, value) => {
+    await forEachRecord(files, key, keyAfter(key), [], (_key, value) => {
       found = decode(value, key);
     });
     return found;
@@ -32,7 +32,7 @@ export async function readLabel(directory: string): Promise<Label | undefined> {
   if (!state) return { isUsed: (await read(keys.hardState, () => true)) ?? false };
   const eraKey = Buffer.concat([
     generationKey(Prefix.machine, generation),
-    Buffer.of(Kind.named),
+    Buffer.of(RecordKind.named),
     Buffer.from(ERA_RECORD),
   ]);
   const era = await read(eraKey, (value, key) => eraIn(decodeSnapshotRecord(key, value)));

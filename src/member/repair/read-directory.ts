@@ -1,6 +1,6 @@
 import { ExitCode, FatalError } from '../../base/errors.js';
 import { KNOWN_LEVEL } from '../../base/levels.js';
-import { foreign } from '../../storage/corruption.js';
+import { foreignDirectoryError } from '../../storage/corruption.js';
 import { type Contents, readContents } from './contents.js';
 import { ReadableFiles } from './readable-files.js';
 
@@ -17,7 +17,7 @@ export async function readDirectory(
   const contents = await readContents(files);
   const format = contents.identity?.format ?? 0;
   if (format > KNOWN_LEVEL)
-    throw foreign(
+    throw foreignDirectoryError(
       directory,
       `was written by a newer version of Quorate (format ${format}; this version supports up to ${KNOWN_LEVEL}): use that version or a later one`,
     );

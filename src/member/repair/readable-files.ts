@@ -10,7 +10,7 @@ import { HardLinks } from '../../storage/leveldb-files/hard-links.js';
 import { type LogRecord, LogRun } from '../../storage/leveldb-files/log-run.js';
 import { type Manifest, readManifest } from '../../storage/leveldb-files/manifest.js';
 import { planRepair } from '../../storage/leveldb-files/repair.js';
-import { compareKeys } from '../../storage/leveldb-files/run.js';
+import { compareKeys } from '../../storage/leveldb-files/sorted-run.js';
 import type { BlockHandle } from '../../storage/leveldb-files/table.js';
 import { UnreadableFile } from '../../storage/leveldb-files/unreadable.js';
 import { Prefix } from '../../storage/schema.js';

@@ -1,6 +1,6 @@
 /** Replays Raft log entries on a state machine. */
 import { type ClusterTime, index, type Term } from '../../base/ids.js';
-import type { Batch, Run } from '../../core/machine/batch.js';
+import type { Batch, CommandRun } from '../../core/machine/batch.js';
 import type { StateMachine } from '../../core/machine/state-machine.js';
 import type { Entry, Membership, SnapshotMeta } from '../../core/raft/types.js';
 import { decodeBatch } from '../../replica/codec/batch-codec.js';
@@ -42,7 +42,7 @@ export class Replay {
   }
 
   /** Applies commands that do not come from the log. */
-  async applyOwn(run: Run, wallMs: number): Promise<void> {
+  async applyOwn(run: CommandRun, wallMs: number): Promise<void> {
     const { appliedIndex, clock } = this.machine;
     await this.applyBatch({ index: index(appliedIndex + 1), term: this.term, clock, wallMs, runs: [run] });
   }
@@ -68,7 +68,7 @@ export class Replay {
    * Skips a gap in a member's sequence numbers. The state machine would otherwise reject the commands after the gap and
    * expect the member to resend them.
    */
-  private skipGap({ member, incarnation, firstSequence }: Run): void {
+  private skipGap({ member, incarnation, firstSequence }: CommandRun): void {
     const known = this.machine.originState(member);
     const last = known?.incarnation === incarnation ? known.lastSequence : 0;
     if (known && known.incarnation > incarnation) return;

@@ -7,7 +7,7 @@ import { ExitCode, FatalError } from '../../base/errors.js';
 import { type ClusterId, type Key, type MemberId, revision } from '../../base/ids.js';
 import { uniqueSuffix } from '../../base/system/unique-suffix.js';
 import { decodeStoredMeta, encodeStoredMeta } from '../../storage/records.js';
-import { Kind } from '../../storage/schema.js';
+import { RecordKind } from '../../storage/schema.js';
 import type { Identity, Snapshot } from '../../storage/store.js';
 import type { SnapshotSummary } from '../backup/inspect.js';
 import { fileFailure } from '../backup/snapshot-error.js';
@@ -83,8 +83,8 @@ async function* buffers(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Buffe
  */
 function resetHistory(record: RawRecord): RawRecord[] {
   const [kind] = record.key;
-  if (kind === Kind.request || kind === Kind.bulk) return [];
-  if (kind !== Kind.state) return [record];
+  if (kind === RecordKind.request || kind === RecordKind.bulk) return [];
+  if (kind !== RecordKind.state) return [record];
   const state = decodeStoredMeta(record.value);
   const next = revision(state.revision + SKIPPED_REVISIONS);
   const value = encodeStoredMeta({

@@ -5,7 +5,7 @@ import type { LeaseState } from '../../core/machine/types.js';
 import type { SnapshotMeta } from '../../core/raft/types.js';
 import { EMPTY_CHAIN } from '../../storage/chain.js';
 import { decodeSnapshotRecord, decodeStoredMeta, encodeStoredMeta, type StoredMeta } from '../../storage/records.js';
-import { GENERATION_BYTES, generationKey, Kind, Prefix } from '../../storage/schema.js';
+import { GENERATION_BYTES, generationKey, Prefix, RecordKind } from '../../storage/schema.js';
 import type { StagedSnapshot, Store, StoredState } from '../../storage/store.js';
 import * as wire from '../../wire/proto/gen/internal.js';
 import { membershipRecord, noMembers } from '../../wire/proto/membership.js';
@@ -25,11 +25,11 @@ export async function stage(
 ): Promise<StoredState> {
   const state = stateOf(contents);
   const snapshot = new SnapshotWriter(await store.stageSnapshot());
-  await snapshot.add({ key: Buffer.of(Kind.state), value: encodeStoredMeta(state) });
+  await snapshot.add({ key: Buffer.of(RecordKind.state), value: encodeStoredMeta(state) });
   // Records must be written in key order.
-  await copy(files, contents, Kind.bulk, snapshot);
+  await copy(files, contents, RecordKind.bulk, snapshot);
   for (const record of leaseRecords(leasesOf(contents, state.clock, isIntact))) await snapshot.add(record);
-  for (const kind of [Kind.znode, Kind.origin, Kind.request, Kind.named, Kind.version])
+  for (const kind of [RecordKind.znode, RecordKind.origin, RecordKind.request, RecordKind.named, RecordKind.version])
     await copy(files, contents, kind, snapshot);
   const { appliedIndex, appliedTerm, membership } = state;
   return snapshot.commit({ index: appliedIndex, term: appliedTerm, membership });

@@ -1,10 +1,10 @@
 /** The parts of a plan. */
-import type { Resource } from '../../core/model/ownership.js';
+import type { ResourceRef } from '../../core/model/ownership.js';
 import { sha256 } from '../../terminal/folder/comparison.js';
 import { difference, diffLines } from '../../terminal/output/diff-text.js';
 import type { Step } from './resource-kind.js';
 
-export interface Change extends Resource {
+export interface Change extends ResourceRef {
   /** A release is aborted, and a proposal withdrawn, if its content is no longer wanted. */
   readonly action: 'create' | 'update' | 'delete' | 'abort' | 'withdraw';
   readonly notes: readonly string[];
@@ -32,7 +32,7 @@ export interface PlannedStep extends Step {
   run(): Promise<Pending | undefined>;
 }
 
-export function idOf({ kind, name }: Resource): string {
+export function idOf({ kind, name }: ResourceRef): string {
   return `${kind} ${name}`;
 }
 

@@ -5,7 +5,7 @@ import { reasonOf } from '../../client/errors.js';
 import type { Caller, QuorateClient } from '../../client/index.js';
 import type { RequiredPermission } from '../../core/model/grant.js';
 import { grantText } from '../../core/model/grant-text.js';
-import type { AppliedCommit, OwnedResource, Resource } from '../../core/model/ownership.js';
+import type { AppliedCommit, OwnedResource, ResourceRef } from '../../core/model/ownership.js';
 import type { Permissions } from '../../core/model/permissions.js';
 import { permissionsOf } from '../../terminal/auth/permissions.js';
 import type { Session } from '../../terminal/session.js';
@@ -75,7 +75,7 @@ export class Cluster {
     };
   }
 
-  async configured(): Promise<Resource[]> {
+  async configured(): Promise<ResourceRef[]> {
     const pages = await this.pages((pageToken) => this.call(directoryService.listConfigured, { pageToken }));
     return pages.flatMap(({ resources }) => resources);
   }

@@ -7,7 +7,7 @@ import { memoized } from '../../base/async/concurrently.js';
 import { limits } from '../../base/limits.js';
 import { decodeTextFile } from '../../base/system/text-file.js';
 import { withLineFeeds } from '../../base/text/line-endings.js';
-import type { Resource } from '../../core/model/ownership.js';
+import type { ResourceRef } from '../../core/model/ownership.js';
 import { CommandError, CommandExit } from '../../terminal/exit-codes.js';
 import { withoutEditorArtifacts } from '../../terminal/files/saved-text.js';
 import { isIgnoredFile } from '../../terminal/folder/file-names.js';
@@ -70,11 +70,11 @@ export class Directory {
   }
 
   /** Returns everything that the directory declares. */
-  resources(): Resource[] {
+  resources(): ResourceRef[] {
     return sections.flatMap(({ kind }) => [...this.entries(kind).keys()].map((name) => ({ kind, name })));
   }
 
-  locationOf({ kind, name }: Resource): SourceLocation | undefined {
+  locationOf({ kind, name }: ResourceRef): SourceLocation | undefined {
     return this.entries(kind).get(name)?.location();
   }
 

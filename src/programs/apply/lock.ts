@@ -2,7 +2,7 @@
 import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { limits } from '../../base/limits.js';
-import type { AppliedCommit, Resource } from '../../core/model/ownership.js';
+import type { AppliedCommit, ResourceRef } from '../../core/model/ownership.js';
 import { CommandError, CommandExit } from '../../terminal/exit-codes.js';
 import { escapeControls } from '../../terminal/output/table.js';
 import type { Cluster } from './cluster.js';
@@ -52,7 +52,7 @@ export class DirectoryLock {
     for (const claim of inRequests(resources)) await this.cluster.update({ ...this.holder, claim, takeOver });
   }
 
-  async disown(resources: readonly Resource[]): Promise<void> {
+  async disown(resources: readonly ResourceRef[]): Promise<void> {
     for (const disown of inRequests(resources)) await this.cluster.update({ ...this.holder, disown });
   }
 

@@ -1,5 +1,5 @@
 /** Works out what a directory owns, and guards pruning against an empty or mistaken directory. */
-import type { Resource } from '../../core/model/ownership.js';
+import type { ResourceRef } from '../../core/model/ownership.js';
 import { CommandExit } from '../../terminal/exit-codes.js';
 import { counted } from '../../terminal/output/table.js';
 import { idOf } from './change.js';
@@ -18,10 +18,10 @@ export interface OwnershipOptions {
 
 export interface Ownership {
   /** Declared, but not owned yet. */
-  readonly claims: readonly Resource[];
+  readonly claims: readonly ResourceRef[];
   /** Owned, but no longer declared. */
-  readonly undeclared: readonly Resource[];
-  readonly owned: readonly Resource[];
+  readonly undeclared: readonly ResourceRef[];
+  readonly owned: readonly ResourceRef[];
 }
 
 /** Up to this many deletions need no `--max-deletions`, as long as the directory keeps something. */
@@ -47,7 +47,7 @@ export function ownershipOf(
     problems.add(undefined, message, CommandExit.DENIED);
   }
   // A newer version may know further kinds, whose resources are left alone.
-  const isKnown = (resource: Resource) => sections.some(({ kind }) => kind === resource.kind);
+  const isKnown = (resource: ResourceRef) => sections.some(({ kind }) => kind === resource.kind);
   const ownedIds = new Set(owned.map(idOf));
   return {
     claims: [...declared].flatMap(([id, resource]) => (ownedIds.has(id) ? [] : resource)),
@@ -60,7 +60,7 @@ export function ownershipOf(
 export function pruningMistake(
   directory: Directory,
   { owned, undeclared }: Ownership,
-  deletions: readonly Resource[],
+  deletions: readonly ResourceRef[],
   { hasLostFiles }: Pick<DocumentPlan, 'hasLostFiles'>,
   { maxDeletions }: OwnershipOptions,
 ): string | undefined {

@@ -1,5 +1,5 @@
 /** Formats a plan as text, Markdown or JSON. Names and values come from files and from other users, so they stay text. */
-import type { Resource } from '../../core/model/ownership.js';
+import type { ResourceRef } from '../../core/model/ownership.js';
 import { type Color, paint } from '../../terminal/output/colors.js';
 import { counted, escapeControls } from '../../terminal/output/table.js';
 import { type Change, idOf } from './change.js';
@@ -72,7 +72,7 @@ export function planJson(
   { directory, cluster, changes, adopted, kept, losses, warnings }: Plan,
   { diffs }: { diffs: boolean },
 ) {
-  const plain = ({ kind, name }: Resource) => ({ kind, name });
+  const plain = ({ kind, name }: ResourceRef) => ({ kind, name });
   return {
     directory,
     cluster,

@@ -2,7 +2,7 @@
 
 import { concurrently } from '../../base/async/concurrently.js';
 import { QuorateError } from '../../base/errors.js';
-import { type AppliedCommit, permissionFor, type Resource } from '../../core/model/ownership.js';
+import { type AppliedCommit, permissionFor, type ResourceRef } from '../../core/model/ownership.js';
 import { CommandExit } from '../../terminal/exit-codes.js';
 import { counted } from '../../terminal/output/table.js';
 import { clusterIdentity, type Session } from '../../terminal/session.js';
@@ -39,21 +39,21 @@ export interface Plan {
   readonly steps: readonly PlannedStep[];
   /** The releases and proposals that hold changes of the directory. */
   readonly pending: readonly Pending[];
-  readonly claims: readonly Resource[];
+  readonly claims: readonly ResourceRef[];
   /** The resources other than documents whose state must be recorded after the steps. */
-  readonly unrecorded: readonly Resource[];
+  readonly unrecorded: readonly ResourceRef[];
   /** The claims of resources that exist already. */
-  readonly adopted: readonly Resource[];
+  readonly adopted: readonly ResourceRef[];
   /** Resources that the directory stops owning, because they are gone or `--disown` was given. */
-  readonly disowns: readonly Resource[];
+  readonly disowns: readonly ResourceRef[];
   /** Resources that the directory owns but no longer declares, and that are not pruned. */
-  readonly kept: readonly Resource[];
+  readonly kept: readonly ResourceRef[];
   /** The principals that lose access, each with the access lost. */
   readonly losses: readonly string[];
   readonly warnings: readonly string[];
 }
 
-type Checked = PlannedStep & { readonly resources: readonly Resource[] };
+type Checked = PlannedStep & { readonly resources: readonly ResourceRef[] };
 
 /** @throws InvalidDirectory */
 export async function makePlan(session: Session, directory: Directory, options: PlanOptions): Promise<Plan> {
@@ -129,7 +129,7 @@ export async function makePlan(session: Session, directory: Directory, options: 
 function requireAll(
   { cluster, directory, problems }: Pick<PlanContext, 'cluster' | 'directory' | 'problems'>,
   verb: 'read' | 'write',
-  resources: readonly Resource[],
+  resources: readonly ResourceRef[],
 ): void {
   const reported = new Set<string>();
   for (const resource of resources) {

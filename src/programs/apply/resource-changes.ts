@@ -1,7 +1,7 @@
 /** Compares the resources other than documents with the cluster. */
 import { stringify } from 'yaml';
 import { memoized } from '../../base/async/concurrently.js';
-import { permissionFor, type Resource } from '../../core/model/ownership.js';
+import { permissionFor, type ResourceRef } from '../../core/model/ownership.js';
 import { CommandError, CommandExit } from '../../terminal/exit-codes.js';
 import { actionOf, type Change, fingerprintOf, hunksOf, idOf } from './change.js';
 import type { Cluster } from './cluster.js';
@@ -28,7 +28,7 @@ export async function readResources<Value extends object>(
 
 export class ResourceChanges implements Outcome {
   /** The resources among `undeclared` that still exist. */
-  readonly leftovers: Resource[] = [];
+  readonly leftovers: ResourceRef[] = [];
   /** The current values of the declared and the undeclared resources, by ID. */
   readonly existing = new Map<string, object>();
   private readonly byKind = new Map<ResourceKind, ResourceChange<object>[]>();
@@ -42,7 +42,7 @@ export class ResourceChanges implements Outcome {
   /** @param undeclared the resources that the directory owns but no longer declares */
   static async of(
     { cluster, directory, problems }: { cluster: Cluster; directory: Directory; problems: Problems },
-    undeclared: readonly Resource[],
+    undeclared: readonly ResourceRef[],
     prunes: boolean,
   ): Promise<ResourceChanges> {
     const changes = new ResourceChanges(cluster, directory, problems);

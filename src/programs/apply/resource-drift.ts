@@ -2,7 +2,7 @@
  * Detects outside changes to the resources other than documents. They have no history, so each one's ownership record
  * holds a digest of the state that the last apply left.
  */
-import type { OwnedResource, Resource } from '../../core/model/ownership.js';
+import type { OwnedResource, ResourceRef } from '../../core/model/ownership.js';
 import { type Change, fingerprintOf, idOf } from './change.js';
 import type { Cluster } from './cluster.js';
 import type { PlanContext } from './documents/context.js';
@@ -25,7 +25,7 @@ export function withDrift(
   context: PlanContext,
   existing: ReadonlyMap<string, object>,
   changes: readonly Change[],
-): { changes: Change[]; unrecorded: Resource[] } {
+): { changes: Change[]; unrecorded: ResourceRef[] } {
   const { directory, state } = context;
   const own = state.resources.filter((each) => each.directory === directory.name);
   const recorded = new Map(own.map((each) => [idOf(each), each.digest]));
@@ -46,11 +46,11 @@ export function withDrift(
 }
 
 /** An interrupted apply can leave a resource half changed, which the next one must not take for someone else's work. */
-export function asChanging(resources: readonly Resource[]): Claim[] {
+export function asChanging(resources: readonly ResourceRef[]): Claim[] {
   return resources.map(({ kind, name }) => ({ kind, name, digest: unknownDigest }));
 }
 
-export async function asStored(cluster: Cluster, resources: readonly Resource[]): Promise<Claim[]> {
+export async function asStored(cluster: Cluster, resources: readonly ResourceRef[]): Promise<Claim[]> {
   const claims: Claim[] = [];
   for (const kind of resourceKinds) {
     const names = resources.filter((each) => each.kind === kind.kind).map(({ name }) => name);

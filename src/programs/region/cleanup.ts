@@ -3,7 +3,7 @@ import { concurrently } from '../../base/async/concurrently.js';
 import { reasonOf } from '../../client/errors.js';
 import type { Instance } from '../../client/registry/instance.js';
 import type { RegistryClient } from '../../client/registry/registry.js';
-import { type Selection, selects } from '../../core/model/service-pattern.js';
+import { type ServiceSelection, selects } from '../../core/model/service-pattern.js';
 import { CommandError, CommandExit } from '../../terminal/exit-codes.js';
 import { runningReplica } from '../reconcile/leftovers.js';
 import { defaultTiming, type Timing } from './context.js';
@@ -11,7 +11,7 @@ import { findCopies } from './copies.js';
 import { awaitDrain, drainReason } from './drain.js';
 import { isReplica } from './replica-report.js';
 
-export interface CleanupOptions extends Selection {
+export interface CleanupOptions extends ServiceSelection {
   readonly name: string;
   readonly timing?: Partial<Timing>;
 }

@@ -7,7 +7,13 @@ import { concurrently } from '../../base/async/concurrently.js';
 import { pause } from '../../base/async/timers.js';
 import { errorMessage } from '../../base/thrown.js';
 import type { RegistryClient } from '../../client/registry/registry.js';
-import { matchesText, namespacesOf, patternText, type Selection, selects } from '../../core/model/service-pattern.js';
+import {
+  matchesText,
+  namespacesOf,
+  patternText,
+  type ServiceSelection,
+  selects,
+} from '../../core/model/service-pattern.js';
 import { LeaseRenewer } from '../reconcile/lease-renewer.js';
 import { WorkQueue } from '../reconcile/work-queue.js';
 import type { RegionContext } from './context.js';
@@ -30,7 +36,7 @@ export class SelectedServices {
   constructor(
     private readonly context: RegionContext,
     private readonly sourceRegistry: RegistryClient,
-    private readonly selection: Selection,
+    private readonly selection: ServiceSelection,
     onVerdict: () => void,
   ) {
     const { connection, timing, metrics, signal, log } = context;

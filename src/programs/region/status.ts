@@ -9,7 +9,7 @@ import type { Instance } from '../../client/registry/instance.js';
 import { covers, type Evacuation } from '../../core/model/evacuation.js';
 import { grantText } from '../../core/model/grant-text.js';
 import { syncNamespace } from '../../core/model/registry-keys.js';
-import { grantFor, patternText, type Selection, selects } from '../../core/model/service-pattern.js';
+import { grantFor, patternText, type ServiceSelection, selects } from '../../core/model/service-pattern.js';
 import { permissionsOf } from '../../terminal/auth/permissions.js';
 import { CommandError, CommandExit } from '../../terminal/exit-codes.js';
 import { findCopies, instancesOf } from './copies.js';
@@ -71,7 +71,7 @@ async function readServices({ registry }: QuorateClient, paths: readonly string[
 }
 
 /** For members that are too old to list the services. */
-async function searchServices(client: QuorateClient, name: string, selection: Selection): Promise<Services> {
+async function searchServices(client: QuorateClient, name: string, selection: ServiceSelection): Promise<Services> {
   const skips = (namespace: string, service: string) => !selects(selection, namespace, service);
   const found = await findCopies(client.registry, name, selection.patterns, { skips });
   return readServices(

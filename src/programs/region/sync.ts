@@ -10,7 +10,7 @@ import { QuorateClient } from '../../client/quorate-client.js';
 import type { Registration } from '../../client/registry/registration.js';
 import { need } from '../../core/model/grant.js';
 import { syncNamespace } from '../../core/model/registry-keys.js';
-import { grantFor, type Selection } from '../../core/model/service-pattern.js';
+import { grantFor, type ServiceSelection } from '../../core/model/service-pattern.js';
 import { openConnection } from '../../terminal/connect/connect.js';
 import { CommandError, CommandExit } from '../../terminal/exit-codes.js';
 import { Election } from '../reconcile/election.js';
@@ -21,7 +21,7 @@ import { RegionMetrics } from './metrics.js';
 import { reportMetadata } from './replica-report.js';
 import { SelectedServices } from './selected-services.js';
 
-export interface SyncOptions extends Selection {
+export interface SyncOptions extends ServiceSelection {
   readonly name: string;
   readonly cluster: ConnectOptions;
   readonly source: ConnectOptions & { readonly context?: string | undefined };

@@ -9,7 +9,7 @@ import type { Log } from '../../base/log.js';
 import type { Random } from '../../base/random.js';
 import type { Host } from '../../base/registry/host.js';
 import { type Address, parseAddress } from '../../base/settings/address.js';
-import { current } from '../../core/machine/kv/range-query.js';
+import { currentVersion } from '../../core/machine/kv/range-query.js';
 import { membersService, type NodeRecord, nodeKey, nodeRecordOf } from '../../core/model/agent-record.js';
 import { need } from '../../core/model/grant.js';
 import { ReadFilter } from '../../core/model/read-filter.js';
@@ -150,7 +150,7 @@ export class DnsResolver {
 
   private nodeOf(name: string, filter: ReadFilter): Pick<NodeRecord, 'name' | 'address' | 'meta'> | undefined {
     const { machine, members } = this.options.replica;
-    const version = current(machine, nodeKey(name));
+    const version = currentVersion(machine, nodeKey(name));
     if (version && this.follower.consul.showsNode(name, filter)) return nodeRecordOf(version);
     const member = members.find((each) => each.name.toLowerCase() === name);
     const address = member && parseAddress(member.clientAddress);

@@ -4,7 +4,7 @@ import { Code, QuorateError } from '../../base/errors.js';
 import { type MemberId, type Revision, revision } from '../../base/ids.js';
 import { formatAddress, isUnspecified, parseAddress } from '../../base/settings/address.js';
 import { need } from '../../core/model/grant.js';
-import type { MemberChange, MemberInfo } from '../../replica/types.js';
+import type { MemberChangeRequest, MemberInfo } from '../../replica/types.js';
 import type { Member } from '../../server/call/access.js';
 import type { UnaryCall } from '../../server/call/unary-call.js';
 import { type Handlers, withPermission } from '../../server/grpc/handlers.js';
@@ -101,7 +101,7 @@ function onMemberUpdate({ ID, peerURLs }: MemberUpdateRequest, call: UnaryCall<M
   });
 }
 
-function change(call: UnaryCall<MembersResponse>, wanted: MemberChange): void {
+function change(call: UnaryCall<MembersResponse>, wanted: MemberChangeRequest): void {
   call.settle(withEtcdErrors(call.changeMembership(wanted)).then(() => membersResponse(call)));
 }
 

@@ -1,8 +1,8 @@
 import type { Key, Revision } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
 import { prefixRange } from '../../base/ranges.js';
-import { retainable } from '../../core/machine/kv/values.js';
-import type { Change } from '../../core/machine/types.js';
+import { retainableVersion } from '../../core/machine/kv/values.js';
+import type { KeyChange } from '../../core/machine/types.js';
 import { need } from '../../core/model/grant.js';
 import type { KeyVersion } from '../../core/model/key-version.js';
 import type { Watcher, WatchSink } from '../../replica/watch/types.js';
@@ -64,7 +64,7 @@ export class Observer implements Running {
   private async firstPut(after: Revision): Promise<void> {
     let put: KeyVersion | undefined;
     await this.steps.until(prefixRange(this.prefix), after, (version) => {
-      if (!version.deleted) put ??= retainable(version);
+      if (!version.deleted) put ??= retainableVersion(version);
       return put !== undefined;
     });
     if (put) await this.follow(put, put.modRevision);
@@ -88,7 +88,7 @@ export class Observer implements Running {
     if (this.full) await this.wait();
   }
 
-  private onChanges(revision: Revision, changes: readonly Change[]): boolean {
+  private onChanges(revision: Revision, changes: readonly KeyChange[]): boolean {
     for (const { current } of changes) {
       if (!current.deleted) this.send(current, revision);
       else {

@@ -10,7 +10,7 @@ import { isReserved } from '../../core/machine/kv/reserved.js';
 import type { Compare, Operation, PutCommand, RangeQuery, Result, TxnResult } from '../../core/machine/types.js';
 import { need, type RequiredPermission } from '../../core/model/grant.js';
 import type { KeyVersion } from '../../core/model/key-version.js';
-import type { OutcomeCallback, Waiting } from '../../replica/types.js';
+import type { OutcomeCallback, RequestHandle } from '../../replica/types.js';
 import type { KeyRange, Watcher } from '../../replica/watch/types.js';
 import type { Access } from '../../server/call/access.js';
 import type { UnaryCall } from '../../server/call/unary-call.js';
@@ -147,8 +147,8 @@ export function foundIn({ responses }: TxnResult, position: number): KeyVersion 
  * Runs the sequential steps of a lock, campaign or observe call. cancel() interrupts a step that is only waiting. A
  * command in flight runs to completion, so that its write can be undone.
  */
-export class Steps implements Waiting {
-  private waiting: { readonly running: Waiting; readonly reject: (error: QuorateError) => void } | undefined;
+export class Steps implements RequestHandle {
+  private waiting: { readonly running: RequestHandle; readonly reject: (error: QuorateError) => void } | undefined;
   private over = false;
 
   /**
@@ -298,7 +298,7 @@ export class Steps implements Waiting {
     }
   }
 
-  private wait(start: (resolve: () => void, reject: (error: QuorateError) => void) => Waiting): Promise<void> {
+  private wait(start: (resolve: () => void, reject: (error: QuorateError) => void) => RequestHandle): Promise<void> {
     return new Promise((resolve, reject) => {
       if (this.over) {
         reject(cancelled());

@@ -5,7 +5,7 @@ import { QuorateError } from '../../base/errors.js';
 import type { Key, Revision } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
 import { processMemory } from '../../base/memory/process-memory.js';
-import { arrange, beforeArranging, isPlain, sizeOf } from '../../core/machine/kv/range.js';
+import { filterAndSort, isKeyOrderScan, keyOrderedQuery, sizeOf } from '../../core/machine/kv/range.js';
 import type { StateMachine } from '../../core/machine/state-machine.js';
 import type { RangeQuery, RangeResult } from '../../core/machine/types.js';
 import type { KeyVersion } from '../../core/model/key-version.js';
@@ -55,7 +55,7 @@ export function readRange(
 }
 
 export function pagesOf(query: RangeQuery, current: Revision, claim: Pick<Claim, 'add'>): Pages {
-  return isPlain(query) ? new PlainPages(query, current) : new SortedPages(query, current, claim);
+  return isKeyOrderScan(query) ? new PlainPages(query, current) : new SortedPages(query, current, claim);
 }
 
 /** A paginated read of one revision. */
@@ -148,7 +148,7 @@ class SortedPages implements Pages {
     readonly current: Revision,
     private readonly claim: Pick<Claim, 'add'>,
   ) {
-    this.scan = new PlainPages(beforeArranging(query), current);
+    this.scan = new PlainPages(keyOrderedQuery(query), current);
   }
 
   get result(): RangeResult {
@@ -193,14 +193,14 @@ class SortedPages implements Pages {
 
   /** Applies a query's filters, sort order and limit to the items found so far. */
   private arrange(query: RangeQuery): KeyVersion[] {
-    const { items, more } = arrange(this.scan.items, query);
+    const { items, more } = filterAndSort(this.scan.items, query);
     this.more ||= more;
     return items;
   }
 
   private withValue(machine: StateMachine, { key }: KeyVersion): KeyVersion {
     const revision = this.query.revision === 0 ? this.current : this.query.revision;
-    const one = { ...beforeArranging(this.query), key, end: undefined, revision, limit: 0, keysOnly: false };
+    const one = { ...keyOrderedQuery(this.query), key, end: undefined, revision, limit: 0, keysOnly: false };
     return present(machine.range(one).items[0], 'a key found at a revision exists until that revision is compacted');
   }
 }

@@ -2,10 +2,10 @@
 import { Code } from '../../base/errors.js';
 import { revision as revisionOf } from '../../base/ids.js';
 import { restrictRange } from '../../core/machine/auth/key-permissions.js';
-import { isPlain } from '../../core/machine/kv/range.js';
+import { isKeyOrderScan } from '../../core/machine/kv/range.js';
 import type { RangeQuery } from '../../core/machine/types.js';
 import { need } from '../../core/model/grant.js';
-import type { Waiting } from '../../replica/types.js';
+import type { RequestHandle } from '../../replica/types.js';
 import type { Running } from '../../server/call/message-stream.js';
 import type { StreamingCall } from '../../server/call/streaming-call.js';
 import { type RangeRequest, RangeResponse } from '../../wire/proto/gen/etcd.js';
@@ -36,12 +36,12 @@ function streamedQueryOf(request: RangeRequest): RangeQuery {
   const query = rangeQueryOf(request);
   if (query.sortTarget !== 'key' || query.sortOrder === 'descend')
     throw otherEtcdError(Code.UNIMPLEMENTED, 'RangeStream does not support custom sort orders');
-  if (!isPlain(query)) throw otherEtcdError(Code.UNIMPLEMENTED, 'RangeStream does not support revision filters');
+  if (!isKeyOrderScan(query)) throw otherEtcdError(Code.UNIMPLEMENTED, 'RangeStream does not support revision filters');
   return { ...query, revision: revisionOf(Math.max(0, query.revision)) };
 }
 
 class RangeStream implements Running {
-  private waiting: Waiting | undefined;
+  private waiting: RequestHandle | undefined;
   private hasStarted = false;
   private showsReserved = false;
   private over = false;

@@ -2,7 +2,7 @@
 import type { Revision } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
 import type { StateMachine } from '../../core/machine/state-machine.js';
-import type { Change } from '../../core/machine/types.js';
+import type { KeyChange } from '../../core/machine/types.js';
 import { type EventIn, WatchResponse, type WatchResponseIn } from '../../wire/proto/gen/etcd.js';
 import { _mvccpb_Event_EventType as EventType } from '../../wire/proto/gen/mvccpb/Event.js';
 import { keyValueOf } from './key-value.js';
@@ -37,7 +37,7 @@ export class EventEncoder {
 
   constructor(
     private readonly revision: Revision,
-    private readonly changes: readonly Change[],
+    private readonly changes: readonly KeyChange[],
     private readonly form: EventOptions,
   ) {}
 
@@ -60,11 +60,11 @@ export class EventEncoder {
     return { count: this.count, bytes: parts.length === 1 ? first : Buffer.concat(parts) };
   }
 
-  private wants({ current }: Change): boolean {
+  private wants({ current }: KeyChange): boolean {
     return current.deleted ? this.form.deletes : this.form.puts;
   }
 
-  private eventOf(machine: StateMachine, { current, previous }: Change): EventIn {
+  private eventOf(machine: StateMachine, { current, previous }: KeyChange): EventIn {
     const event: EventIn = { kv: keyValueOf(current) };
     if (current.deleted) event.type = EventType.DELETE;
     // As in etcd, omit `prev_kv` if the previous version may have been compacted.
@@ -78,13 +78,13 @@ export class EventEncoder {
  * Caches encoded events by changes array, and then by event options. The watch dispatcher (WatchHub) passes the same
  * array to all watches of the same range.
  */
-const encoded = new WeakMap<readonly Change[], (EncodedEvents | undefined)[]>();
+const encoded = new WeakMap<readonly KeyChange[], (EncodedEvents | undefined)[]>();
 
 /** Encodes a small revision synchronously and caches the result. */
 export function encodeEvents(
   machine: StateMachine,
   revision: Revision,
-  changes: readonly Change[],
+  changes: readonly KeyChange[],
   form: EventOptions,
 ): EncodedEvents {
   let forms = encoded.get(changes);

@@ -2,7 +2,7 @@ import { assert, present } from '../../base/assert.js';
 import { type Revision, revision as revisionOf } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
 import { outsideReserved } from '../../base/ranges.js';
-import type { Change } from '../../core/machine/types.js';
+import type { KeyChange } from '../../core/machine/types.js';
 import type { Watcher, WatchSink } from '../../replica/watch/types.js';
 import type { Access } from '../../server/call/access.js';
 import { type EncodedEvents, EventEncoder, encodeEvents } from './watch-events.js';
@@ -106,7 +106,7 @@ export class WatchedRange implements WatchSink {
 
   // Callbacks from the WatchHub, which dispatches applied changes to watches.
 
-  onChanges(revision: Revision, changes: readonly Change[]): boolean {
+  onChanges(revision: Revision, changes: readonly KeyChange[]): boolean {
     if (this.ended) return true;
     this.stream.runOrFail(() => {
       const { form } = this.spec;

@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { RecentMap } from '../../base/collections/recent-map.js';
 import type { Key } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
-import { retainable } from '../../core/machine/kv/values.js';
+import { retainableVersion } from '../../core/machine/kv/values.js';
 import type { KeyVersion } from '../../core/model/key-version.js';
 import { namespacePrefix } from '../../core/model/registry-keys.js';
 import type { IndexedService } from '../../server/registry/indexed-service.js';
@@ -160,7 +160,7 @@ export class Directory implements IndexListener {
 function compactEntryOf(version: KeyVersion, row: InstanceRow): Entry {
   const entry = entryOf(version, row);
   if (version.value.length <= maxParsedBytes) return entry;
-  const stored = retainable(version);
+  const stored = retainableVersion(version);
   return {
     ...entry,
     stored: {

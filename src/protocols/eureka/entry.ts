@@ -1,7 +1,7 @@
 /** Presents a registry instance to Eureka clients, whichever protocol registered it. */
 import * as z from 'zod';
 import type { Key, LeaseId } from '../../base/ids.js';
-import { current } from '../../core/machine/kv/range-query.js';
+import { currentVersion } from '../../core/machine/kv/range-query.js';
 import type { StateMachine } from '../../core/machine/state-machine.js';
 import { statusName } from '../../core/model/instance-status.js';
 import type { KeyVersion } from '../../core/model/key-version.js';
@@ -89,7 +89,7 @@ export function entryOf(version: KeyVersion, instance = readRow(version)): Entry
 
 export function findEntry(machine: StateMachine, namespace: string, name: Name): Entry | undefined {
   for (const key of possibleKeys(namespace, name)) {
-    const version = current(machine, key);
+    const version = currentVersion(machine, key);
     const entry = version && entryOf(version);
     if (entry?.details.app === name.app && entry.details.id === name.id) return entry;
   }

@@ -10,7 +10,7 @@ import { SharedWork } from '../../base/async/shared-work.js';
 import { asBuffer } from '../../base/bytes.js';
 import { RecentMap } from '../../base/collections/recent-map.js';
 import { ResponseClaim } from '../../base/memory/process-memory.js';
-import { owned } from '../../core/machine/kv/values.js';
+import { retainableValue } from '../../core/machine/kv/values.js';
 import { need } from '../../core/model/grant.js';
 import type { Permissions } from '../../core/model/permissions.js';
 import type { HttpResponse } from '../../server/http/http-call.js';
@@ -109,7 +109,7 @@ export class Lists {
       if (text === undefined) {
         // Copy the bytes, because a slice of Node's buffer pool would keep the entire slab in memory.
         text = asBuffer(
-          owned(format.instance(instanceInfo(listing, { sid: this.sid, actionType: listing.actionType }))),
+          retainableValue(format.instance(instanceInfo(listing, { sid: this.sid, actionType: listing.actionType }))),
         );
         texts.set(listing, text);
         if (++written % instancesPerTurn === 0) await nextTurn();

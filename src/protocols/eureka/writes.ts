@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { QuorateError } from '../../base/errors.js';
 import { NO_LEASE } from '../../base/ids.js';
 import { since } from '../../base/levels.js';
-import { current } from '../../core/machine/kv/range-query.js';
+import { currentVersion } from '../../core/machine/kv/range-query.js';
 import { sourceOf } from '../../core/machine/znodes/discovery/registration.js';
 import { need, type RequiredPermission } from '../../core/model/grant.js';
 import { shown } from '../../core/model/validate.js';
@@ -78,7 +78,7 @@ async function renew(request: EurekaRequest, context: Context, dirtyAtMs: number
   const key = keyOfName(context.namespace, request.name);
   const wasListed = call.machine.leaseOf(key) !== undefined;
   await context.pace.next();
-  const version = current(call.machine, key);
+  const version = currentVersion(call.machine, key);
   // The instance was canceled while the heartbeat waited. Report success, because a 404 would make the departing client
   // re-register.
   if (wasListed && !version) return true;

@@ -10,7 +10,7 @@ import { asError, forDisplay } from '../../core/machine/failure.js';
 import type { BulkFailure, Outcome } from '../../core/machine/types.js';
 import { need } from '../../core/model/grant.js';
 import type { ConfigChange } from '../../core/model/publication.js';
-import type { OutcomeCallback, Waiting } from '../../replica/types.js';
+import type { OutcomeCallback, RequestHandle } from '../../replica/types.js';
 import { mustRejectLease } from '../../server/call/foreign-leases.js';
 import { headerOf } from '../../server/call/header.js';
 import type { BidiHandler } from '../../server/call/message-stream.js';
@@ -42,7 +42,7 @@ export function serveBulk(table: Handlers): void {
 /** One bulk write stream. Packets commit in arrival order, so their outcomes arrive in the same order. */
 class BulkStreamHandler implements BidiHandler<Buffer> {
   /** Packets in flight, oldest first. */
-  private readonly waiting: Waiting[] = [];
+  private readonly waiting: RequestHandle[] = [];
   private waitingBytes = 0;
   private halfClosed = false;
   private closed = false;

@@ -11,7 +11,7 @@ import { availableMemory } from '../../base/system/memory.js';
 import { openFilesLimit } from '../../base/system/open-files.js';
 import { need } from '../../core/model/grant.js';
 import { checkRequestId, checkRevision, shown } from '../../core/model/validate.js';
-import type { Role } from '../../core/raft/types.js';
+import type { RaftRole } from '../../core/raft/types.js';
 import type { Credentials } from '../../net/tls/credentials.js';
 import type { PortTls } from '../../net/tls/port-security.js';
 import type { Replica } from '../../replica/types.js';
@@ -173,7 +173,7 @@ async function stateHash(replica: Replica): Promise<StateHash> {
   }
 }
 
-function roleName(role: Role): string {
+function roleName(role: RaftRole): string {
   switch (role) {
     case 'leader':
       return 'LEADER';

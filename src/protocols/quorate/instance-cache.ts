@@ -5,7 +5,7 @@
 import type { Key, Revision } from '../../base/ids.js';
 import { processMemory } from '../../base/memory/process-memory.js';
 import { instanceShare } from '../../base/registry/instance-checksum.js';
-import { owned } from '../../core/machine/kv/values.js';
+import { retainableValue } from '../../core/machine/kv/values.js';
 import type { KeyVersion } from '../../core/model/key-version.js';
 import { instancePath } from '../../core/model/registry-keys.js';
 import { readInstance } from '../../server/registry/stored-instance.js';
@@ -28,7 +28,7 @@ const shares = new Map<Key, { readonly revision: Revision; readonly share: numbe
 export function encodingOf(version: KeyVersion): Uint8Array {
   const known = encodings.get(version);
   if (known) return known;
-  const encoding = owned(Instance.encode(readInstance(version)));
+  const encoding = retainableValue(Instance.encode(readInstance(version)));
   makeRoom(encoding.length);
   encodings.set(version, encoding);
   return encoding;

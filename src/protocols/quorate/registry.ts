@@ -4,7 +4,7 @@ import { QuorateError } from '../../base/errors.js';
 import { NO_LEASE } from '../../base/ids.js';
 import { since } from '../../base/levels.js';
 import { limits } from '../../base/limits.js';
-import { current } from '../../core/machine/kv/range-query.js';
+import { currentVersion } from '../../core/machine/kv/range-query.js';
 import { checkHealthChecksSupported, checkProtocolFieldsSupported } from '../../core/model/field-levels.js';
 import { need } from '../../core/model/grant.js';
 import { checkInstance, checkOrigin, instanceJson } from '../../core/model/instance.js';
@@ -122,7 +122,7 @@ export function onSetStatus(request: SetStatusRequest, call: UnaryCall<SetStatus
   checkLabel(reason, 'reason');
   const command = instanceCommands.setStatus(request, status, reason, checkSetter(request));
   call.executeAndReply(command, requestId, 'setStatus', (_result, header, machine) => {
-    const version = current(machine, instanceKey(namespace, service, id));
+    const version = currentVersion(machine, instanceKey(namespace, service, id));
     return { header, status: version && readInstance(version).status };
   });
 }

@@ -2,7 +2,7 @@
 
 import { QuorateError } from '../../base/errors.js';
 import type { Revision } from '../../base/ids.js';
-import { current } from '../../core/machine/kv/range-query.js';
+import { currentVersion } from '../../core/machine/kv/range-query.js';
 import type { StateMachine } from '../../core/machine/state-machine.js';
 import { checkSettingsSupported } from '../../core/model/field-levels.js';
 import { need } from '../../core/model/grant.js';
@@ -133,10 +133,10 @@ export function editableSettings(
 ): ResolvedSettings {
   const settings = serviceSettings(machine, namespace, name);
   if (!call.permissions.allows(need.service('manage', namespace, name))) return settings;
-  return { ...settings, checks: checksWithSecrets(current(machine, settingsKey(namespace, name))) };
+  return { ...settings, checks: checksWithSecrets(currentVersion(machine, settingsKey(namespace, name))) };
 }
 
 /** Returns a service's settings from this member's local state, with defaults applied. */
 export function serviceSettings(machine: StateMachine, namespace: string, name: string): ResolvedSettings {
-  return settingsFromVersion(namespace, name, current(machine, settingsKey(namespace, name)));
+  return settingsFromVersion(namespace, name, currentVersion(machine, settingsKey(namespace, name)));
 }

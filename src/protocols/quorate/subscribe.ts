@@ -2,7 +2,7 @@
 
 import type { Revision } from '../../base/ids.js';
 import { checkSubscriber } from '../../core/model/validate.js';
-import type { Subject } from '../../replica/watch/subscriptions.js';
+import type { WatchSubject } from '../../replica/watch/subscriptions.js';
 import type { Running } from '../../server/call/message-stream.js';
 import type { StreamingCall } from '../../server/call/streaming-call.js';
 import { concerns } from '../../server/releases/served-version.js';
@@ -15,7 +15,7 @@ import type { WatchStream } from './watch-stream.js';
 export function subscribe<Item, Content>(
   call: StreamingCall,
   name: string,
-  subject: Subject,
+  subject: WatchSubject,
   watch: WatchStream<Item, Content>,
   after: Revision | undefined,
 ): Running {
@@ -45,7 +45,7 @@ export function subscribe<Item, Content>(
 /**
  * Canary analysis must learn about a consumer that disconnects during a release, since the release may have crashed it.
  */
-function mattersToRelease(call: StreamingCall, subject: Subject): boolean {
+function mattersToRelease(call: StreamingCall, subject: WatchSubject): boolean {
   if (subject.kind !== 'documents' || !subject.consumer) return false;
   return call.machine.releases.open(subject.namespace).some((release) => concerns(release, subject));
 }

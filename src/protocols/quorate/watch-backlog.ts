@@ -1,5 +1,5 @@
 import type { Key, Revision } from '../../base/ids.js';
-import type { Change } from '../../core/machine/types.js';
+import type { KeyChange } from '../../core/machine/types.js';
 import type { KeyVersion } from '../../core/model/key-version.js';
 import type { KeyUpdate } from './watch-view.js';
 
@@ -31,7 +31,7 @@ export class Backlog {
   }
 
   /** Returns true if adding these changes keeps the backlog within maxBytes. An empty backlog accepts any size. */
-  fits(changes: readonly Change[], maxBytes: number): boolean {
+  fits(changes: readonly KeyChange[], maxBytes: number): boolean {
     if (this.updates.size === 0) return true;
     let bytes = this.bytes;
     for (const { current } of changes) {
@@ -43,7 +43,7 @@ export class Backlog {
     return bytes <= maxBytes;
   }
 
-  add(revision: Revision, changes: readonly Change[]): void {
+  add(revision: Revision, changes: readonly KeyChange[]): void {
     let selected = false;
     for (const { current } of changes) {
       const name = this.nameOf(current);
@@ -73,7 +73,7 @@ export class Backlog {
 }
 
 /** Converts the changes of one revision to key updates. */
-export function updatesOf(changes: readonly Change[]): KeyUpdate[] {
+export function updatesOf(changes: readonly KeyChange[]): KeyUpdate[] {
   return changes.map(({ current }) => ({ current, existed: existedBefore(current) }));
 }
 

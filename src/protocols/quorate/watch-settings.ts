@@ -1,8 +1,8 @@
 /** Sends services' settings on a registry watch, so that load balancers apply a change without waiting to poll. */
 import { present } from '../../base/assert.js';
 import type { Key } from '../../base/ids.js';
-import { current } from '../../core/machine/kv/range-query.js';
-import type { Change } from '../../core/machine/types.js';
+import { currentVersion } from '../../core/machine/kv/range-query.js';
+import type { KeyChange } from '../../core/machine/types.js';
 import type { KeyVersion } from '../../core/model/key-version.js';
 import { settingsKey } from '../../core/model/registry-keys.js';
 import { settingsFromVersion } from '../../core/model/service-settings.js';
@@ -31,14 +31,14 @@ export class SettingsWatch implements WatchSink {
     const keys = [...this.services.keys()];
     const ranges = keys.map((key) => ({ key, end: undefined }));
     this.watcher = this.call.watch(ranges, this.call.revision, this);
-    for (const key of keys) this.send(key, current(this.call.machine, key));
+    for (const key of keys) this.send(key, currentVersion(this.call.machine, key));
   }
 
   cancel(): void {
     this.watcher?.cancel();
   }
 
-  onChanges(_revision: number, changes: readonly Change[]): boolean {
+  onChanges(_revision: number, changes: readonly KeyChange[]): boolean {
     this.call.attempt(() => {
       for (const { current: version } of changes) this.send(version.key, version.deleted ? undefined : version);
     });

@@ -6,8 +6,8 @@ import { smallBufferBytes } from '../../base/collections/buffer-budget.js';
 import { QuorateError } from '../../base/errors.js';
 import type { Revision } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
-import type { Change } from '../../core/machine/types.js';
-import type { Waiting } from '../../replica/types.js';
+import type { KeyChange } from '../../core/machine/types.js';
+import type { RequestHandle } from '../../replica/types.js';
 import type { WatchPosition } from '../../replica/watch/subscriptions.js';
 import type { Watcher, WatchSink } from '../../replica/watch/types.js';
 import { headerOf } from '../../server/call/header.js';
@@ -21,7 +21,7 @@ import type { StateReader, WatchView } from './watch-view.js';
  * Cache of encoded messages, keyed by changes array and then by selection. The WatchHub passes the same array to all
  * watchers of equal ranges.
  */
-const encoded = new WeakMap<readonly Change[], Map<string, Buffer | undefined>>();
+const encoded = new WeakMap<readonly KeyChange[], Map<string, Buffer | undefined>>();
 
 /** Estimated heap usage per watched range, across the WatchView, the required permissions and the WatchHub's index. */
 const rangeBytes = 768;
@@ -37,8 +37,8 @@ export class WatchStream<Item, Content> implements Running, WatchSink, IdleListe
   /** True while the stream's send queue is full. Nothing is written until it drains. */
   private full = false;
   private onWritable: () => void = () => {};
-  private waiting: Waiting | undefined;
-  private admission: Waiting | undefined;
+  private waiting: RequestHandle | undefined;
+  private admission: RequestHandle | undefined;
   private watcher: Watcher | undefined;
   /**
    * True once the watch has caught up after its start or last resync. Conflation is allowed only then, because a
@@ -113,7 +113,7 @@ export class WatchStream<Item, Content> implements Running, WatchSink, IdleListe
 
   // ---- WatchHub callbacks ----
 
-  onChanges(revision: Revision, stored: readonly Change[]): boolean {
+  onChanges(revision: Revision, stored: readonly KeyChange[]): boolean {
     if (this.ended) return true;
     this.catching(() => {
       const changes = this.view.translate ? this.view.translate(revision, stored) : stored;
@@ -316,13 +316,13 @@ export class WatchStream<Item, Content> implements Running, WatchSink, IdleListe
    * Returns false if the client needs a snapshot, which is sent in chunks. One revision can change more than fits in a
    * message, as in an evacuation, an aborted release or the deletion of a range.
    */
-  private pass(changes: readonly Change[]): boolean {
+  private pass(changes: readonly KeyChange[]): boolean {
     let bytes = 0;
     for (const { current } of changes) bytes += this.view.sizeOfChange(current);
     return bytes < limits.clientMessageBytes && (this.view.pass?.(changes) ?? true);
   }
 
-  private messageOf(revision: Revision, changes: readonly Change[]): Buffer | undefined {
+  private messageOf(revision: Revision, changes: readonly KeyChange[]): Buffer | undefined {
     const { view } = this;
     let messages = encoded.get(changes);
     const known = messages?.get(view.selection);
@@ -341,7 +341,7 @@ export class WatchStream<Item, Content> implements Running, WatchSink, IdleListe
   }
 
   /** Adds changes to the backlog. If they would not fit, first sends the backlog up to the previous revision. */
-  private collect(backlog: Backlog, revision: Revision, changes: readonly Change[]): void {
+  private collect(backlog: Backlog, revision: Revision, changes: readonly KeyChange[]): void {
     if (!backlog.fits(changes, limits.watchMessageBytes)) this.sendBacklog(backlog, (revision - 1) as Revision);
     if (this.pass(changes)) backlog.add(revision, changes);
     else this.resync();

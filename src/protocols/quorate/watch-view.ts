@@ -3,7 +3,7 @@
  */
 import type { Key, Revision } from '../../base/ids.js';
 import type { StateMachine } from '../../core/machine/state-machine.js';
-import type { Change } from '../../core/machine/types.js';
+import type { KeyChange } from '../../core/machine/types.js';
 import type { KeyVersion } from '../../core/model/key-version.js';
 import type { KeyRange } from '../../replica/watch/types.js';
 import type { ProgressIn, ResponseHeaderIn } from '../../wire/proto/gen/quorate.js';
@@ -53,12 +53,12 @@ export interface WatchView<Item, Content> {
    * Maps a revision's changes to the changes that this client should see. Streams that get the same array share its
    * encoding. Returns undefined if the client needs a full snapshot.
    */
-  translate?(revision: Revision, changes: readonly Change[]): readonly Change[] | undefined;
+  translate?(revision: Revision, changes: readonly KeyChange[]): readonly KeyChange[] | undefined;
   /**
    * Called with all changes of a revision before any of them is sent. Returns false if the client needs a full
    * snapshot.
    */
-  pass?(changes: readonly Change[]): boolean;
+  pass?(changes: readonly KeyChange[]): boolean;
   /** Clears the tracked client state before a new snapshot. */
   forget(): void;
   /** Records that the client has these items. */
@@ -75,7 +75,7 @@ export interface WatchView<Item, Content> {
   /** Returns true if the payload depends on the caller's permissions, so its encoding must not be shared. */
   isCallerSpecific?(content: Content): boolean;
   /** Returns how long these changes may wait to share a socket write with later ones. By default, they may not. */
-  holdMs?(revision: Revision, changes: readonly Change[]): number;
+  holdMs?(revision: Revision, changes: readonly KeyChange[]): number;
   /** Returns true if the caller has gained access to values that were withheld, and therefore needs a full snapshot. */
   hasGainedAccess?(): boolean;
   encodeSnapshot(header: ResponseHeaderIn, items: readonly Item[], resync: boolean, more: boolean): Buffer;

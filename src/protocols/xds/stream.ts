@@ -6,7 +6,7 @@ import { escapeTerminalControls } from '../../base/text/control-characters.js';
 import type { ThrottledLog } from '../../base/throttled-log.js';
 import { need, type RequiredPermission } from '../../core/model/grant.js';
 import { checkAtMost, shown } from '../../core/model/validate.js';
-import type { Waiting } from '../../replica/types.js';
+import type { RequestHandle } from '../../replica/types.js';
 import type { BidiHandler } from '../../server/call/message-stream.js';
 import type { StreamingCall } from '../../server/call/streaming-call.js';
 import { type DiscoveryRequest, DiscoveryResponse } from '../../wire/proto/gen/xds.js';
@@ -62,7 +62,7 @@ export class AdsStream implements BidiHandler<DiscoveryRequest>, WatchHost, Flus
   private unfollowNamespace: (() => void) | undefined;
   private readonly retainedBytes = { names: 0, wildcard: 0 };
   /** A pending read barrier, and the revision that the last one reached. Older state is never sent. */
-  private barrier: Waiting | undefined;
+  private barrier: RequestHandle | undefined;
   private minRevision = 0;
   /** The latest revision that the client has reported, possibly from another member. */
   private clientRevision = 0;

@@ -18,7 +18,7 @@ import type { Connections, Slot } from '../../net/connections/connections.js';
 import type { GrpcServer } from '../../net/grpc/server.js';
 import type { MetricsPage } from '../../net/http/metrics-page.js';
 import { PortSecurity, type PortTls } from '../../net/tls/port-security.js';
-import type { Waiting } from '../../replica/types.js';
+import type { RequestHandle } from '../../replica/types.js';
 import type { Calls } from '../../server/call/calls.js';
 import { clientGrpcServer } from '../../server/grpc/client-server.js';
 import { Listener } from '../../server/listener.js';
@@ -57,7 +57,7 @@ export class XdsPort {
   private readonly throttledLog: ThrottledLog;
   /** Undefined while the member cannot serve. */
   private listener: Listener | undefined;
-  private nextCheck: Waiting | undefined;
+  private nextCheck: RequestHandle | undefined;
   private isClosed = false;
   /** When each connection opened, or last changed its subscriptions. */
   private readonly subscribedAt = new Map<Socket, number>();

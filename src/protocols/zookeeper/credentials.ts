@@ -5,8 +5,8 @@ import type { ThrottledLog } from '../../base/throttled-log.js';
 import type { Command } from '../../core/machine/commands/all.js';
 import { need } from '../../core/model/grant.js';
 import type { ZnodeOperation } from '../../core/model/znode.js';
-import { type Identity, SUPER } from '../../core/model/znode-acl.js';
-import type { OutcomeCallback, Waiting } from '../../replica/types.js';
+import { SUPER, type ZnodeIdentity } from '../../core/model/znode-acl.js';
+import type { OutcomeCallback, RequestHandle } from '../../replica/types.js';
 import { resemblesToken } from '../../server/auth/authenticator.js';
 import type { Caller } from '../../server/call/caller.js';
 import type { Calls } from '../../server/call/calls.js';
@@ -21,11 +21,11 @@ export class Credentials {
   /** The authenticated caller. Each login replaces it. */
   caller: Caller;
   /** The identities that ACLs are checked against. */
-  identities: readonly Identity[] = [];
+  identities: readonly ZnodeIdentity[] = [];
   /** The identities that the `auth` scheme expands to in an ACL. */
-  own: readonly Identity[] = [];
+  own: readonly ZnodeIdentity[] = [];
   /** The identities that whoAmI reports. */
-  shown: readonly Identity[] = [];
+  shown: readonly ZnodeIdentity[] = [];
   private readonly digests = new Set<string>();
   private sasl: SaslServer | undefined;
   /** The caller of the last SASL login. Its `sasl` identity remains after a later login by other means. */
@@ -50,7 +50,7 @@ export class Credentials {
   }
 
   /** Submits a command to the cluster as this connection's user (see Caller.replicate). */
-  submit(command: Command, deadlineMs: number, done: OutcomeCallback): Waiting {
+  submit(command: Command, deadlineMs: number, done: OutcomeCallback): RequestHandle {
     return this.caller.replicate(
       command,
       '',
@@ -113,7 +113,7 @@ export class Credentials {
    * Returns the identities to include in a write command. A digest is an unsalted hash, possibly of a user's password,
    * so it is kept out of the Raft log unless an ACL already contains it.
    */
-  identitiesFor(transactions: readonly (readonly ZnodeOperation[])[]): readonly Identity[] {
+  identitiesFor(transactions: readonly (readonly ZnodeOperation[])[]): readonly ZnodeIdentity[] {
     const { auth, znodes } = this.caller.machine;
     if (auth.users.size === 0) return this.identities;
     const isHarmless = (id: string): boolean =>

@@ -11,7 +11,7 @@ import { isObject, parseObject } from '../../base/json/json-object.js';
 import { since } from '../../base/levels.js';
 import type { Log } from '../../base/log.js';
 import type { BasePath } from '../../base/settings/base-paths.js';
-import { current } from '../../core/machine/kv/range-query.js';
+import { currentVersion } from '../../core/machine/kv/range-query.js';
 import { DISCOVERY_KEY, readBasePaths } from '../../core/machine/znodes/discovery/paths.js';
 import type { KeyVersion } from '../../core/model/key-version.js';
 import { displayText } from '../../core/model/messages/display.js';
@@ -63,7 +63,7 @@ export class DiscoveryKeeper {
       if (this.own.length > 0 && ++this.checksBelowLevel === checksBeforeWarning) this.warnOfLevel();
       return;
     }
-    const stored = readRecord(current(replica.machine, DISCOVERY_KEY));
+    const stored = readRecord(currentVersion(replica.machine, DISCOVERY_KEY));
     const updated = this.updated(stored);
     if (isDeepStrictEqual(updated, stored)) {
       this.warnIfOverruled(stored);

@@ -10,7 +10,7 @@ import { displayText } from '../../core/model/messages/display.js';
 import { permissionOf, ZnodeCode } from '../../core/model/znode.js';
 import { pathText } from '../../core/model/znode-path.js';
 import type { JuteReader } from '../../foreign/zookeeper/reader.js';
-import type { Waiting } from '../../replica/types.js';
+import type { RequestHandle } from '../../replica/types.js';
 import type { Caller } from '../../server/call/caller.js';
 import type { Reader } from '../../server/call/read-budget.js';
 import type { Client, Shared } from './context.js';
@@ -43,7 +43,7 @@ export class Pipeline {
   outstanding = 0;
   /** The next request, already decoded. */
   private head: Request | undefined;
-  private waiting: Waiting | undefined;
+  private waiting: RequestHandle | undefined;
   private hasNewInput = false;
 
   constructor(

@@ -5,7 +5,7 @@ import { limits } from '../../base/limits.js';
 import type { ZnodeOutcome, ZnodeWritten } from '../../core/machine/types.js';
 import { CreateFlag, historyOf, type SourceZxids, ZnodeCode, type ZnodeOperation } from '../../core/model/znode.js';
 import { fitsLimits, OPEN_ACL, resolvedAcl } from '../../core/model/znode-acl.js';
-import { isPath, namesParent } from '../../core/model/znode-path.js';
+import { hasParentPath, isPath } from '../../core/model/znode-path.js';
 import { JuteError, type JuteReader } from '../../foreign/zookeeper/reader.js';
 import {
   beginPart,
@@ -77,7 +77,7 @@ function decodeCreate(op: number, input: JuteReader, { credentials }: Client): Z
   const ttlMs = op === Op.createTtl ? input.long() : -1;
   const flags = flagsOfMode[mode];
   const isTtlValid = mode >= firstTtlMode ? ttlMs > 0 && ttlMs <= maxTtlMs : ttlMs < 0;
-  if (flags === undefined || !isTtlValid || !namesParent(path)) return invalid(path, ZnodeCode.badArguments);
+  if (flags === undefined || !isTtlValid || !hasParentPath(path)) return invalid(path, ZnodeCode.badArguments);
   if (!acl) return invalid(path, ZnodeCode.invalidAcl);
   return { kind: 'create', path, data, acl, flags, ttlMs: Math.max(0, ttlMs) };
 }

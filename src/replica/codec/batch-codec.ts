@@ -3,7 +3,7 @@
  */
 import { asBuffer } from '../../base/bytes.js';
 import type { ClusterTime, MemberId, Principal } from '../../base/ids.js';
-import type { Batch, OverloadNotice, Request, Run } from '../../core/machine/batch.js';
+import type { Batch, CommandRequest, CommandRun, OverloadNotice } from '../../core/machine/batch.js';
 import type { Entry } from '../../core/raft/types.js';
 import { Batch as BatchMessage, Level, OverloadNotice as NoticeMessage } from '../../wire/proto/gen/internal.js';
 import { Reader, reading } from '../../wire/proto/reader.js';
@@ -23,7 +23,7 @@ export interface EncodedRun {
   readonly commands: readonly Uint8Array[];
 }
 
-/** Protobuf field numbers of Batch and Run. */
+/** Protobuf field numbers of Batch and CommandRun. */
 const field = { clock: 1, run: 2, wall: 3, overload: 4, partitioned: 5 } as const;
 const runField = { member: 1, incarnation: 2, firstSequence: 3, command: 4 } as const;
 const fixed64Bytes = 9;
@@ -85,7 +85,7 @@ export function decodeBatch(entry: Entry): Batch {
   return reading('batch', () => {
     const bytes = asBuffer(data);
     const reader = new Reader(bytes);
-    const runs: Run[] = [];
+    const runs: CommandRun[] = [];
     let clock = 0;
     let wallMs = 0;
     let overload: OverloadNotice | undefined;
@@ -114,11 +114,11 @@ function readNotice(reader: Reader, bytes: Buffer): OverloadNotice {
   };
 }
 
-function readRun(reader: Reader, bytes: Buffer): Run {
+function readRun(reader: Reader, bytes: Buffer): CommandRun {
   let member = 0;
   let incarnation = 0;
   let firstSequence = 0;
-  const requests: Request[] = [];
+  const requests: CommandRequest[] = [];
   for (const end = reader.enter(); reader.isBefore(end); ) {
     const tag = reader.uint32();
     switch (tag) {
@@ -141,7 +141,7 @@ function readRun(reader: Reader, bytes: Buffer): Run {
   return { member: member as MemberId, incarnation, firstSequence, requests };
 }
 
-function readRequest(reader: Reader, bytes: Buffer): Request {
+function readRequest(reader: Reader, bytes: Buffer): CommandRequest {
   const end = reader.enter();
   const start = reader.pos;
   const kind = end > start ? reader.uint32() : 0;

@@ -2,7 +2,7 @@
 import { asBuffer } from '../../base/bytes.js';
 import { type Reason, reasons } from '../../base/errors.js';
 import { type Key, keyBytes, type LeaseId, type Principal, type Revision } from '../../base/ids.js';
-import type { Request } from '../../core/machine/batch.js';
+import type { CommandRequest } from '../../core/machine/batch.js';
 import type { BulkCommand, BulkOperation } from '../../core/machine/commands/bulk.js';
 import type { ErrorResult } from '../../core/machine/types.js';
 import type { Publication, VersionLabel } from '../../core/model/publication.js';
@@ -109,7 +109,7 @@ export function rejectionToWire({ reason, message, metadata }: Omit<ErrorResult,
 }
 
 /** @throws DecodeError if the bytes are not a valid bulk command */
-export function decodeBulk(bytes: Buffer): Request & { readonly command: BulkCommand } {
+export function decodeBulk(bytes: Buffer): CommandRequest & { readonly command: BulkCommand } {
   return reading('bulk command', () => new Decoder(bytes).request());
 }
 

@@ -1,7 +1,7 @@
 /** Encodes and decodes the commands in the Raft log (proto/quorate/internal/command.proto). */
 import { asBuffer } from '../../base/bytes.js';
 import { ANONYMOUS, type Principal } from '../../base/ids.js';
-import type { Request } from '../../core/machine/batch.js';
+import type { CommandRequest } from '../../core/machine/batch.js';
 import { type Command, commandFromMessage, commandToMessage } from '../../core/machine/commands/all.js';
 import * as wire from '../../wire/proto/gen/internal.js';
 import { decodeBulk, encodeBulk, isBulk } from './bulk-codec.js';
@@ -11,7 +11,7 @@ import { emptyTxn, encodeTxn } from './txn-codec.js';
 
 /** A no-op that replaces a canceled command, so that the sequence numbers have no gap. */
 export const noopCommand: Uint8Array = Buffer.alloc(0);
-const noop: Request = { command: emptyTxn, requestId: '' };
+const noop: CommandRequest = { command: emptyTxn, requestId: '' };
 
 export function encodeCommand(command: Command, requestId: string, principal = ANONYMOUS, fingerprint = 0): Uint8Array {
   if (command.kind === 'put') return encodePut(command, requestId, principal, fingerprint);
@@ -25,7 +25,7 @@ export function encodeCommand(command: Command, requestId: string, principal = A
 }
 
 /** @throws DecodeError if the bytes are not a valid command */
-export function decodeCommand(bytes: Uint8Array): Request {
+export function decodeCommand(bytes: Uint8Array): CommandRequest {
   if (bytes.length === 0) return noop;
   if (isBulk(bytes)) return decodeBulk(asBuffer(bytes));
   const message = wire.Command.decode(bytes);

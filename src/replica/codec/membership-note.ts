@@ -9,7 +9,7 @@ import * as wire from '../../wire/proto/gen/internal.js';
 import { membershipCodec, membershipRecord } from '../../wire/proto/membership.js';
 import { reading } from '../../wire/proto/reader.js';
 
-export function notingCodec(wallMs: () => number): MembershipCodec {
+export function codecWithNotes(wallMs: () => number): MembershipCodec {
   return {
     decode: membershipCodec.decode,
     encode(membership, previous = membership, requester) {

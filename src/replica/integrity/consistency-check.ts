@@ -8,14 +8,18 @@
 import type { Index, MemberId, Term } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
 import type { RaftStatus } from '../../core/raft/types.js';
-import { type ContentsStateIn, ContentsQuery as Query, ContentsState as State } from '../../wire/proto/gen/internal.js';
+import {
+  type HashCheckResponseIn,
+  HashCheckRequest as Query,
+  HashCheckResponse as State,
+} from '../../wire/proto/gen/internal.js';
 import { replicaBounds } from '../bounds.js';
 import type { ReplicaOptions } from '../options.js';
 import type { Persister } from '../persister.js';
-import type { ContentsMessage } from '../transport/transport.js';
+import type { HashCheckMessage } from '../transport/transport.js';
 import type { MemberInfo } from '../types.js';
 import { type Difference, findDifferences, type ReportedHash, type Slice } from './differences.js';
-import { DiskPass } from './disk-pass.js';
+import { DiskScanPacer } from './disk-scan-pacer.js';
 
 /** The leader's state for one consistency check, which compares the members' hashes at one log index. */
 interface Round {
@@ -60,7 +64,7 @@ export class ConsistencyCheck {
   private query: PendingQuery | undefined;
   private responsePending = false;
   private readonly agreed = new Map<MemberId, Index>();
-  private readonly pass: DiskPass;
+  private readonly pass: DiskScanPacer;
 
   /**
    * @param members lists every member that stores data
@@ -79,7 +83,7 @@ export class ConsistencyCheck {
     private readonly onDifferences: (differences: readonly Difference[]) => void,
     private readonly hasSteppedAside: (member: MemberId) => boolean = () => false,
   ) {
-    this.pass = new DiskPass(this.bounds.comparePauseMs, options.scheduler.now());
+    this.pass = new DiskScanPacer(this.bounds.comparePauseMs, options.scheduler.now());
   }
 
   private get self(): MemberId {
@@ -115,7 +119,7 @@ export class ConsistencyCheck {
     round?.stored.delete(peer);
   }
 
-  onMessage({ from, token, isResponse, data }: ContentsMessage): void {
+  onMessage({ from, token, isResponse, data }: HashCheckMessage): void {
     if (isResponse) this.onState(from, token, data);
     else this.onQuery(from, token, data);
   }
@@ -153,7 +157,7 @@ export class ConsistencyCheck {
     for (const to of this.peers) {
       const sent = differences.map(({ foundAt, ...difference }) => ({ ...difference, foundAtMs: foundAt }));
       const data = Query.encode({ term, index, slice, agreedIndex: this.agreed.get(to) ?? 0, differences: sent });
-      transport.send({ kind: 'contents', from: self, to, token, isResponse: false, data });
+      transport.send({ kind: 'hashCheck', from: self, to, token, isResponse: false, data });
     }
     this.expect({ leader: self, term, token, index, slice });
   }
@@ -285,17 +289,17 @@ export class ConsistencyCheck {
    * Hashes the on-disk records in a key range as of log index `index`. Returns undefined if the store has already moved
    * past that index.
    */
-  private async read(index: Index, { from, to }: Slice): Promise<ContentsStateIn['slice']> {
+  private async read(index: Index, { from, to }: Slice): Promise<HashCheckResponseIn['slice']> {
     const maxBytes = to.length > 0 ? Infinity : this.bounds.compareBytes;
     const read = await this.options.store.hashSlice(index, from, to, maxBytes);
     return read && { hash: read.hash, ...(read.to && { to: Buffer.from(read.to) }) };
   }
 
-  private sendState({ leader: to, token }: PendingQuery, state: ContentsStateIn): void {
+  private sendState({ leader: to, token }: PendingQuery, state: HashCheckResponseIn): void {
     const { self } = this;
     const data = State.encode(state);
     if (to === self) this.onState(self, token, data);
-    else this.options.transport.send({ kind: 'contents', from: self, to, token, isResponse: true, data });
+    else this.options.transport.send({ kind: 'hashCheck', from: self, to, token, isResponse: true, data });
   }
 
   private setDifferences(differences: readonly Difference[]): void {

@@ -6,32 +6,32 @@ import type { ChangeRejection, MemberRecord, Membership } from '../../core/raft/
 import {
   ChangeRequest,
   type ChangeRequestIn,
-  ChangeAnswer as ChangeResponseMessage,
+  ChangeResponse as ChangeResponseMessage,
 } from '../../wire/proto/gen/internal.js';
-import type { MemberChange } from '../types.js';
+import type { MemberChangeRequest } from '../types.js';
 
-export type Rejection = ChangeRejection | 'exists' | 'levelNotKnown';
+export type ClusterChangeRejection = ChangeRejection | 'exists' | 'levelNotKnown';
 
 /** A change that a member requests from the leader. */
-export type Change = MemberChange | { readonly kind: 'raiseLevel'; readonly level: number };
+export type ClusterChange = MemberChangeRequest | { readonly kind: 'raiseLevel'; readonly level: number };
 
-type Description = Omit<MemberChange & { kind: 'describe' }, 'kind' | 'id' | 'user'>;
+type Description = Omit<MemberChangeRequest & { kind: 'describe' }, 'kind' | 'id' | 'user'>;
 
 export interface ChangeResponse {
   /** Why the leader rejected the membership change. Undefined if the change is in progress or already in effect. */
-  readonly refused: Rejection | undefined;
+  readonly refused: ClusterChangeRejection | undefined;
   readonly why: string;
   /** The log index at which the change takes effect. */
   readonly index: number;
 }
 
-export function encodeRequest(change: Change): Uint8Array {
+export function encodeRequest(change: ClusterChange): Uint8Array {
   return ChangeRequest.encode(
     change.kind === 'raiseLevel' ? { raiseLevel: change.level } : { ...messageOf(change), user: change.user },
   );
 }
 
-function messageOf(change: MemberChange): ChangeRequestIn {
+function messageOf(change: MemberChangeRequest): ChangeRequestIn {
   if (change.kind === 'promote') return { promote: change.id };
   if (change.kind === 'remove') return { remove: change.id };
   if (change.kind === 'setReadReplica') return { setReadReplica: { id: change.id, readReplica: change.enabled } };
@@ -41,7 +41,7 @@ function messageOf(change: MemberChange): ChangeRequestIn {
 }
 
 /** Returns undefined for a kind of change that this version does not support. */
-export function decodeRequest(data: Uint8Array): Change | undefined {
+export function decodeRequest(data: Uint8Array): ClusterChange | undefined {
   const message = ChangeRequest.decode(data);
   const { raiseLevel, user } = message;
   if (raiseLevel) return { kind: 'raiseLevel', level: raiseLevel };
@@ -49,7 +49,7 @@ export function decodeRequest(data: Uint8Array): Change | undefined {
   return change && user ? { ...change, user } : change;
 }
 
-function changeOf({ add, promote, remove, describe, setReadReplica }: ChangeRequest): MemberChange | undefined {
+function changeOf({ add, promote, remove, describe, setReadReplica }: ChangeRequest): MemberChangeRequest | undefined {
   if (add) {
     const { name, clientAddress, peerAddress } = add;
     const replaces = add.replaces === 0 ? undefined : (add.replaces as MemberId);
@@ -81,12 +81,12 @@ export function encodeResponse({ refused, why, index }: ChangeResponse): Uint8Ar
 
 export function decodeResponse(data: Uint8Array): ChangeResponse {
   const { refused, why, index } = ChangeResponseMessage.decode(data);
-  return { refused: refused === '' ? undefined : (refused as Rejection), why, index };
+  return { refused: refused === '' ? undefined : (refused as ClusterChangeRejection), why, index };
 }
 
 /** Returns the ID of the affected member if the membership already reflects the change. */
 export function changedMember(
-  change: MemberChange,
+  change: MemberChangeRequest,
   { voters, outgoing, records = [], removed = [] }: Membership,
 ): MemberId | undefined {
   if (outgoing.length > 0) return undefined;
@@ -109,7 +109,7 @@ function isDescribed(record: MemberRecord, { name, clientAddress, peerAddress }:
   );
 }
 
-function isSame(record: MemberRecord, change: MemberChange & { kind: 'add' }): boolean {
+function isSame(record: MemberRecord, change: MemberChangeRequest & { kind: 'add' }): boolean {
   const { name, clientAddress, peerAddress, replaces } = change;
   return (
     record.id !== replaces &&
@@ -120,7 +120,7 @@ function isSame(record: MemberRecord, change: MemberChange & { kind: 'add' }): b
 }
 
 /** Handles a membership change request on the leader. */
-export function decide(raft: Raft, clusterId: ClusterId, change: MemberChange): ChangeResponse {
+export function decideMemberChange(raft: Raft, clusterId: ClusterId, change: MemberChangeRequest): ChangeResponse {
   const { membership, membershipIndex, role, id, term, lastIndex } = raft.status();
   if (role !== 'leader') return { refused: 'notLeader', why: 'this member is not the leader', index: 0 };
   // A log that an earlier version began may lack the initial members. A change before they are added would omit them.
@@ -174,7 +174,7 @@ export function decide(raft: Raft, clusterId: ClusterId, change: MemberChange): 
  * Finds the unnamed learner at this peer address. It has never been started, so a new process can safely take its ID.
  */
 function unstartedAt(
-  { name, peerAddress, replaces }: MemberChange & { kind: 'add' },
+  { name, peerAddress, replaces }: MemberChangeRequest & { kind: 'add' },
   { learners, records = [] }: Membership,
 ): MemberRecord | undefined {
   if (name === '' || replaces !== undefined) return undefined;
@@ -185,10 +185,10 @@ function unstartedAt(
 
 /** @param self the existing member that the change applies to, if any */
 function conflict(
-  change: MemberChange & { kind: 'add' },
+  change: MemberChangeRequest & { kind: 'add' },
   { voters, records = [] }: Membership,
   self: MemberId | undefined,
-): { refused: Rejection; why: string } | undefined {
+): { refused: ClusterChangeRejection; why: string } | undefined {
   const { replaces } = change;
   if (replaces !== undefined && !voters.includes(replaces))
     return { refused: 'unknownMember', why: 'the member to replace is not a voter of the cluster' };
@@ -200,7 +200,7 @@ function duplicateOf(
   { name, clientAddress, peerAddress }: Description,
   records: readonly MemberRecord[],
   except: MemberId | undefined,
-): { refused: Rejection; why: string } | undefined {
+): { refused: ClusterChangeRejection; why: string } | undefined {
   for (const record of records) {
     if (record.id === except) continue;
     if (name && record.name.toLowerCase() === name.toLowerCase())

@@ -2,12 +2,18 @@
 import type { MemberId } from '../../base/ids.js';
 import type { StateMachine } from '../../core/machine/state-machine.js';
 import type { Raft } from '../../core/raft/raft.js';
-import { committedHistory, type History, historyText, isCommitted, pendingHistory } from '../transport/history.js';
+import {
+  type ClusterHistory,
+  committedHistory,
+  historyText,
+  isCommitted,
+  pendingHistory,
+} from '../transport/history.js';
 import type { Transport } from '../transport/transport.js';
 
 export class OwnHistory {
   /** A member without data belongs to its leader's history, so that it cannot follow two clusters at once. */
-  private followed: { readonly leader: MemberId; readonly history: History } | undefined;
+  private followed: { readonly leader: MemberId; readonly history: ClusterHistory } | undefined;
   private announced = '';
   private isFinal = false;
 
@@ -18,7 +24,7 @@ export class OwnHistory {
   ) {}
 
   /** Undefined if this member has no log and no leader. */
-  get current(): History | undefined {
+  get current(): ClusterHistory | undefined {
     const { raft } = this;
     const { commit, leader, membership } = raft.status();
     if (commit > 0) return committedHistory(raft.committedMembership, this.machine().era);

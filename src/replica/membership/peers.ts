@@ -9,26 +9,26 @@ import type { Entry, Membership } from '../../core/raft/types.js';
 import { membershipCodec } from '../../wire/proto/membership.js';
 import { electionMsOf, type ReplicaOptions } from '../options.js';
 import type { ChangeMessage } from '../transport/transport.js';
-import type { MemberChange, MemberInfo } from '../types.js';
+import type { MemberChangeRequest, MemberInfo } from '../types.js';
 import {
-  type Change,
   type ChangeResponse,
+  type ClusterChange,
   changedMember,
-  decide,
+  decideMemberChange,
   decodeRequest,
   decodeResponse,
   encodeRequest,
   encodeResponse,
 } from './change-request.js';
-import { type Applied, Changes } from './changes.js';
 import { Members } from './members.js';
-import { Upgrade } from './upgrade.js';
+import { type AppliedMembership, PendingChanges } from './pending-changes.js';
+import { LevelUpgrade } from './upgrade.js';
 
 export class Peers {
   private readonly members: Members;
-  private readonly changes: Changes;
+  private readonly changes: PendingChanges;
   /** Tracks the members' supported feature levels and upgrades the cluster. */
-  readonly upgrade: Upgrade;
+  readonly upgrade: LevelUpgrade;
 
   constructor(
     private readonly options: ReplicaOptions,
@@ -37,8 +37,8 @@ export class Peers {
     const { identity, stored, members, bootstraps } = options;
     this.members = new Members(identity.memberId, stored.machine?.membership, members, bootstraps !== false);
     this.members.setEffective(effective);
-    this.changes = new Changes(electionMsOf(options));
-    this.upgrade = new Upgrade(options, (id) => this.nameOf(id));
+    this.changes = new PendingChanges(electionMsOf(options));
+    this.upgrade = new LevelUpgrade(options, (id) => this.nameOf(id));
   }
 
   get list(): readonly MemberInfo[] {
@@ -70,7 +70,7 @@ export class Peers {
   }
 
   /** Requests a membership change. Resolves once it is applied on this member. */
-  add(change: MemberChange, deadline: number, now: number, isAbandoned?: () => boolean): Promise<MemberId> {
+  add(change: MemberChangeRequest, deadline: number, now: number, isAbandoned?: () => boolean): Promise<MemberId> {
     return this.changes.add(change, ({ membership }) => changedMember(change, membership), deadline, now, isAbandoned);
   }
 
@@ -83,7 +83,7 @@ export class Peers {
     isAbandoned?: () => boolean,
   ): Promise<number> {
     const target = Math.max(machine.level, this.upgrade.highest(raft));
-    const resultOf = ({ level }: Applied): number | undefined => (level >= target ? level : undefined);
+    const resultOf = ({ level }: AppliedMembership): number | undefined => (level >= target ? level : undefined);
     return this.changes.add({ kind: 'raiseLevel', level: target }, resultOf, deadline, now, isAbandoned);
   }
 
@@ -120,9 +120,9 @@ export class Peers {
     this.options.transport.send({ kind: 'change', from: to, to: from, token, isResponse: true, data: reply });
   }
 
-  private decide(raft: Raft, machine: StateMachine, change: Change): ChangeResponse {
+  private decide(raft: Raft, machine: StateMachine, change: ClusterChange): ChangeResponse {
     if (change.kind === 'raiseLevel') return this.upgrade.decide(raft, machine, change.level);
-    return decide(raft, this.options.identity.clusterId, change);
+    return decideMemberChange(raft, this.options.identity.clusterId, change);
   }
 
   /** Resends pending requests after a leader change. */

@@ -12,7 +12,7 @@ interface Transfer {
   readonly reject: (error: QuorateError) => void;
 }
 
-export class Transfers {
+export class LeadershipTransfers {
   private waiting: Transfer[] = [];
 
   constructor(private readonly electionMs: number) {}

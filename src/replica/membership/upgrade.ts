@@ -16,14 +16,14 @@ import type { ReplicaOptions } from '../options.js';
 import type { PeerStatus } from '../transport/transport.js';
 import type { ChangeResponse } from './change-request.js';
 
-type Version = Pick<PeerStatus, 'knows' | 'format'>;
+type Version = Pick<PeerStatus, 'maxLevel' | 'format'>;
 
 interface Seen {
-  readonly knows: number;
+  readonly maxLevel: number;
   readonly since: number;
 }
 
-export class Upgrade {
+export class LevelUpgrade {
   private readonly ownLevel: number;
   private readonly waitMs: number;
   /** The feature level that each member supports, and since when. An offline member keeps its last known level. */
@@ -92,7 +92,7 @@ export class Upgrade {
     for (const id of members) this.observe(id, now);
     if (raft.status().role !== 'leader') return;
     const versions = members.map((id) => this.versionOf(id));
-    const due = Math.max(lowest(versions, 'format'), this.isStable(members, now) ? lowest(versions, 'knows') : 0);
+    const due = Math.max(lowest(versions, 'format'), this.isStable(members, now) ? lowest(versions, 'maxLevel') : 0);
     if (due > this.inLog) this.raise(raft, machine, due);
   }
 
@@ -111,7 +111,7 @@ export class Upgrade {
 
   /** The highest feature level that any member is known to support. */
   highest(raft: Raft): number {
-    return Math.max(...allMembers(raft.status().membership).map((id) => this.versionOf(id)?.knows ?? 0));
+    return Math.max(...allMembers(raft.status().membership).map((id) => this.versionOf(id)?.maxLevel ?? 0));
   }
 
   private raise(raft: Raft, machine: StateMachine, level: number): number | undefined {
@@ -144,7 +144,7 @@ export class Upgrade {
 
   /** This member's supported feature level and storage format. */
   get version(): Version {
-    return { knows: this.ownLevel, format: this.options.store.format };
+    return { maxLevel: this.ownLevel, format: this.options.store.format };
   }
 
   private versionOf(id: MemberId): Version | undefined {
@@ -153,8 +153,8 @@ export class Upgrade {
   }
 
   private observe(id: MemberId, now: number): void {
-    const knows = this.versionOf(id)?.knows;
-    if (knows !== undefined && this.seen.get(id)?.knows !== knows) this.seen.set(id, { knows, since: now });
+    const maxLevel = this.versionOf(id)?.maxLevel;
+    if (maxLevel !== undefined && this.seen.get(id)?.maxLevel !== maxLevel) this.seen.set(id, { maxLevel, since: now });
   }
 
   private isStable(members: readonly MemberId[], now: number): boolean {
@@ -167,7 +167,9 @@ export class Upgrade {
       const name = this.nameOf(id) || `member ${id.toString(16)}`;
       const version = this.versionOf(id);
       if (!version) return [`${name} cannot be reached`];
-      return version.knows < level ? [`${name} runs a version that supports only feature level ${version.knows}`] : [];
+      return version.maxLevel < level
+        ? [`${name} runs a version that supports only feature level ${version.maxLevel}`]
+        : [];
     });
     if (reasons.length === 0) return undefined;
     return `all members must support feature level ${level}: ${reasons.join(', ')}; upgrade and start them, or remove them, then try again`;

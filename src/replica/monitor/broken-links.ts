@@ -7,13 +7,13 @@ import type { MemberId } from '../../base/ids.js';
 import { electionMsOf, type ReplicaOptions } from '../options.js';
 import type { MemberInfo } from '../types.js';
 import type { Alarms } from './alarms.js';
-import type { MemberReports } from './member-reports.js';
+import type { StatusReports } from './status-reports.js';
 
 /** Outlasts a reconnect, and the reports that still mention a peer after its host has failed. */
 const limit = { elections: 4, minMs: 8_000 };
 
 interface Parts {
-  readonly reports: Pick<MemberReports, 'isRunning'>;
+  readonly reports: Pick<StatusReports, 'isRunning'>;
   readonly alarms: Pick<Alarms, 'list' | 'set'>;
   readonly members: { readonly list: readonly MemberInfo[] };
   reaches(member: MemberId): boolean;

@@ -14,7 +14,7 @@ import type { StateMachine } from '../../core/machine/state-machine.js';
 import type { Store } from '../../storage/store.js';
 import type { DiskSpace } from './disk-space.js';
 import { type DiskStatus, hysteresis } from './disk-thresholds.js';
-import type { MemberReports } from './member-reports.js';
+import type { StatusReports } from './status-reports.js';
 
 /** Until the disk is full, history is given up only if that may free this much. */
 const worthwhileBytes = 16 * 2 ** 20;
@@ -58,7 +58,7 @@ export class DiskCleanup {
 
   constructor(
     private readonly space: Pick<DiskSpace, 'own' | 'writtenBytes'>,
-    private readonly cluster: Pick<MemberReports, 'needsOwnDisk'>,
+    private readonly cluster: Pick<StatusReports, 'needsOwnDisk'>,
     private readonly store: Pick<
       Store,
       | 'chainIndex'

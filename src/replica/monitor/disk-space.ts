@@ -1,7 +1,7 @@
 /**
  * Watches the free disk space of all members, and raises the `disk` and `diskfull` alarms.
  *
- * Each member sends its measurements to the others (member-reports.ts), and the member that receives a write checks it
+ * Each member sends its measurements to the others (status-reports.ts), and the member that receives a write checks it
  * against the fullest disk that the quorum needs (writes/disk-gate.ts).
  */
 import { mebibytes } from '../../base/bytes.js';
@@ -10,7 +10,7 @@ import type { DiskUsage } from '../../storage/disk.js';
 import type { Alarm, Alarms } from './alarms.js';
 import { type DiskSettings, type DiskStatus, stateOf, thresholdsOf } from './disk-thresholds.js';
 import { diskUseText } from './disk-use.js';
-import type { MemberReports } from './member-reports.js';
+import type { StatusReports } from './status-reports.js';
 
 /**
  * The disk space that one byte of a command can take for a while: in the Raft log and in the state, each first in the
@@ -55,7 +55,7 @@ export class DiskSpace {
     private readonly self: MemberId,
     private readonly options: DiskSpaceOptions,
     private readonly members: { readonly list: readonly { readonly id: MemberId; readonly name: string }[] },
-    private readonly cluster: Pick<MemberReports, 'bottleneck' | 'send'>,
+    private readonly cluster: Pick<StatusReports, 'bottleneck' | 'send'>,
     private readonly alarms: Pick<Alarms, 'list' | 'set'>,
     /** Returns the sentence that ends an alarm's message if the database takes the most space. */
     private readonly consumerText: () => string = () => '',

@@ -6,10 +6,10 @@ import type { MemberId } from '../../base/ids.js';
 import { electionMsOf, type ReplicaOptions } from '../options.js';
 import type { Persister } from '../persister.js';
 import type { Alarm, Alarms } from './alarms.js';
-import type { MemberReports } from './member-reports.js';
+import type { StatusReports } from './status-reports.js';
 import type { SyncTime } from './sync-time.js';
 
-/** A disk is stalled after twice the longest sync that elections tolerate (core/raft/disk-pace.ts). */
+/** A disk is stalled after twice the longest sync that elections tolerate (core/raft/disk-latency.ts). */
 const limit = { elections: 10, minMs: 10_000 };
 /** An idle member syncs this often, so that a stall is known before a write needs the disk. */
 const probeMs = { healthy: 5_000, stalled: 1_000 };
@@ -21,7 +21,7 @@ export const stallSpreadMs = probeMs.healthy + reportMs;
 interface Parts {
   readonly persister: Pick<Persister, 'busy'>;
   readonly syncTime: Pick<SyncTime, 'watch'>;
-  readonly reports: Pick<MemberReports, 'fitnessOf'>;
+  readonly reports: Pick<StatusReports, 'fitnessOf'>;
   readonly alarms: Pick<Alarms, 'list' | 'set'>;
   readonly members: { readonly list: readonly { readonly id: MemberId; readonly name: string }[] };
 }

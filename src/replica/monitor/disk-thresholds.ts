@@ -5,7 +5,7 @@ const MiB = 2 ** 20;
 /** A state ends only once the free space exceeds its threshold by this factor, so that it does not flap. */
 export const hysteresis = 1.125;
 
-/** The index of each state is its number in a DiskReport. */
+/** The index of each state is its number in a StatusReport. */
 export const diskStates = ['ok', 'low', 'full'] as const;
 export type DiskState = (typeof diskStates)[number];
 

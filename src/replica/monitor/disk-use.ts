@@ -1,6 +1,6 @@
 /** The kinds of files that can take the largest share of a disk's used space. */
 
-/** The index of each value is its number in a DiskReport. */
+/** The index of each value is its number in a StatusReport. */
 export const diskUses = [undefined, 'database', 'audit', 'backups', 'setAside', 'other'] as const;
 export type DiskUse = NonNullable<(typeof diskUses)[number]>;
 

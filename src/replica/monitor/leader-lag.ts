@@ -8,8 +8,8 @@ import { limits } from '../../base/limits.js';
 import type { RaftStatus } from '../../core/raft/types.js';
 import type { Consensus } from '../consensus.js';
 import { electionMsOf, type ReplicaOptions } from '../options.js';
-import type { Lag } from '../types.js';
-import type { MemberReports } from './member-reports.js';
+import type { MemberLag } from '../types.js';
+import type { StatusReports } from './status-reports.js';
 
 /** A voter gives up on a silent leader by this time. A learner never campaigns, so Raft would name its leader forever. */
 const silentElections = 2;
@@ -19,7 +19,7 @@ const maxUnapplied = 256;
 interface Parts {
   readonly consensus: Pick<Consensus, 'raft'>;
   reaches(member: MemberId): boolean;
-  readonly reports: Pick<MemberReports, 'isUnheardBy'>;
+  readonly reports: Pick<StatusReports, 'isUnheardBy'>;
   appliedIndex(): number;
 }
 
@@ -54,7 +54,7 @@ export class LeaderLag {
   }
 
   /** Undefined while this member keeps up, or hears from no leader. */
-  get lag(): Lag | undefined {
+  get lag(): MemberLag | undefined {
     const isDisconnected = this.disconnectedMs > 0;
     return isDisconnected || this.isTrailing ? { isDisconnected, missesCommits: this.unapplied.length > 0 } : undefined;
   }
@@ -128,7 +128,7 @@ export class LeaderLag {
     if (!oldest || this.heardLeader === undefined) return false;
     const behindMs = this.clock - oldest.knownSince;
     // The leader sends more only once earlier entries are on this member's disk.
-    const diskMs = this.parts.consensus.raft.pace().patience * this.options.tickMs;
+    const diskMs = this.parts.consensus.raft.diskLatency().graceTicks * this.options.tickMs;
     const limitMs = Math.max(limits.replicaLagMs, 2 * this.electionMs) + diskMs;
     if (this.isTrailing) return behindMs > limits.staleAfterMs;
     return Math.min(behindMs, this.clock - this.progressedAt) > limitMs || behindMs > 2 * limitMs;

@@ -8,15 +8,15 @@ import type { Consensus } from '../consensus.js';
 import type { Peers } from '../membership/peers.js';
 import type { ReplicaOptions } from '../options.js';
 import type { Persister } from '../persister.js';
-import type { ClockMessage, DiskMessage, PeerStatus } from '../transport/transport.js';
+import type { ClockMessage, PeerStatus, StatusReportMessage } from '../transport/transport.js';
 import type { Alarms } from './alarms.js';
 import { BrokenLinks } from './broken-links.js';
 import { CpuWait } from './cpu-wait.js';
 import { DiskSpace } from './disk-space.js';
 import { DiskStall } from './disk-stall.js';
 import { LeaderLag } from './leader-lag.js';
-import { MemberReports, type Phase } from './member-reports.js';
 import { Quota } from './quota.js';
+import { type ServingState, StatusReports } from './status-reports.js';
 import { StepAside } from './step-aside.js';
 import { SyncTime } from './sync-time.js';
 import { WallClocks } from './wall-clocks.js';
@@ -41,7 +41,7 @@ export class Monitors {
   readonly cpuWait: CpuWait;
   readonly leaderLag: LeaderLag;
   readonly stepAsideListeners = new Set<() => void>();
-  private readonly reports: MemberReports;
+  private readonly reports: StatusReports;
   private readonly stepAside: StepAside;
   private readonly brokenLinks: BrokenLinks;
   private readonly clocks: WallClocks | undefined;
@@ -55,7 +55,7 @@ export class Monitors {
     const self = options.identity.memberId;
     if (options.comparesClocks) this.clocks = new WallClocks(self, options, peers, alarms);
     this.quota = new Quota(self, { log, wall: () => this.wallMs(), maxBytes }, quotaBytes, alarms, nameOf);
-    this.reports = new MemberReports(options, {
+    this.reports = new StatusReports(options, {
       level: () => machine().level,
       membership: () => consensus.status.membership,
       members: () => peers.list,
@@ -99,7 +99,7 @@ export class Monitors {
 
   /** True while Raft gets no ticks and messages, because this member has stepped aside. */
   get isPaused(): boolean {
-    return this.stepAside.phase === 'paused';
+    return this.stepAside.servingState === 'paused';
   }
 
   get isFull(): boolean {
@@ -121,7 +121,7 @@ export class Monitors {
   }
 
   hasSteppedAside(member = this.options.identity.memberId): boolean {
-    return (this.reports.fitnessOf(member)?.phase ?? 'serving') !== 'serving';
+    return (this.reports.fitnessOf(member)?.servingState ?? 'serving') !== 'serving';
   }
 
   hasStalledDisk(member = this.options.identity.memberId): boolean {
@@ -133,7 +133,7 @@ export class Monitors {
     return this.reports.fitnessOf(peer) !== undefined;
   }
 
-  /** See MemberReports.couldCommit. */
+  /** See StatusReports.couldCommit. */
   couldCommit(member: MemberId): boolean {
     return this.reports.couldCommit(member);
   }
@@ -167,18 +167,18 @@ export class Monitors {
   /**
    * Steps aside or returns to service. Call once per tick.
    * @param isIdle true if no write of this member is waiting for its outcome
-   * @returns the new phase, if it has changed
+   * @returns the new serving state, if it has changed
    */
-  updatePhase(isIdle: boolean, now: number): Phase | undefined {
+  updateServingState(isIdle: boolean, now: number): ServingState | undefined {
     const { consensus, callbacks } = this.deps;
     this.reports.tick();
     this.leaderLag.tick();
-    const before = this.stepAside.phase;
+    const before = this.stepAside.servingState;
     this.stepAside.tick(consensus.status, isIdle, now);
-    if (this.stepAside.phase === before) return undefined;
+    if (this.stepAside.servingState === before) return undefined;
     if (before === 'serving')
       for (const listener of this.stepAsideListeners) callbacks.attempt('stepping aside', listener);
-    return this.stepAside.phase;
+    return this.stepAside.servingState;
   }
 
   /** Takes the measurements that are due. */
@@ -207,17 +207,17 @@ export class Monitors {
     this.clocks?.onMessage(message);
   }
 
-  /** Records a peer's report, and returns its phase. */
-  onReport(message: DiskMessage): Phase {
-    const { disk, phase, data } = this.reports.onMessage(message);
+  /** Records a peer's report, and returns its serving state. */
+  onReport(message: StatusReportMessage): ServingState {
+    const { disk, servingState, data } = this.reports.onMessage(message);
     this.leaderLag.onReport(message.from, data.appliedIndex);
     this.diskSpace.record(message.from, disk);
-    return phase;
+    return servingState;
   }
 
   private isWithoutReports(peer: MemberId): boolean {
     const status = this.options.transport.statusOf(peer);
-    return status !== undefined && status.knows < since.stepAside;
+    return status !== undefined && status.maxLevel < since.stepAside;
   }
 
   private updateQuota(): void {

@@ -17,7 +17,7 @@ import type { Growth } from '../../core/machine/growth.js';
 import { largestConsumerText } from '../../core/machine/quotas/consumers.js';
 import type { StateMachine } from '../../core/machine/state-machine.js';
 import type { Alarm, Alarms } from './alarms.js';
-import type { DataSize, MemberReports } from './member-reports.js';
+import type { DataSize, StatusReports } from './status-reports.js';
 
 // The following constants are fractions of the quota.
 /** Usage at which a warning is logged. */
@@ -48,7 +48,7 @@ const smallBytes = 8 * 1024;
 const smallSurcharge = 16 * 1024;
 
 /** Quota usage, as reported to operators. */
-export interface Space {
+export interface MemoryQuotaUsage {
   /**
    * The estimated memory usage of the data on each member. History counts only where it exceeds a quarter of the quota.
    */
@@ -96,7 +96,7 @@ export class Quota {
     if (own !== undefined) this.quotas.set(self, own);
   }
 
-  get space(): Space {
+  get space(): MemoryQuotaUsage {
     const { usage, holder: member } = this;
     return { usedBytes: Math.round(usage), member, quotaBytes: member === undefined ? undefined : this.quota };
   }
@@ -135,7 +135,7 @@ export class Quota {
   }
 
   /** Call periodically, and when a peer connects. */
-  update(members: readonly unknown[], cluster: Pick<MemberReports, 'bottleneck'>, machine: StateMachine): void {
+  update(members: readonly unknown[], cluster: Pick<StatusReports, 'bottleneck'>, machine: StateMachine): void {
     const quotaOf = (id: MemberId): number => this.quotas.get(id) ?? Number.POSITIVE_INFINITY;
     const bottleneck = cluster.bottleneck(quotaOf);
     this.holder = bottleneck !== undefined && this.quotas.has(bottleneck) ? bottleneck : undefined;

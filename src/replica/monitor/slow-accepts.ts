@@ -4,7 +4,7 @@ import { LEASE_EXTENSION } from '../../core/machine/bounds.js';
 import type { Command } from '../../core/machine/commands/all.js';
 import type { StateMachine } from '../../core/machine/state-machine.js';
 import type { OverloadMessage } from '../transport/transport.js';
-import type { Backlogs } from './backlogs.js';
+import type { ListenBacklogs } from './listen-backlogs.js';
 import type { Overload } from './overload.js';
 
 /** After this long, clients have given up and are backing off, and an operator should know. */
@@ -14,7 +14,7 @@ const stormLeases = 32;
 
 interface Dependencies {
   readonly overload: Pick<Overload, 'report' | 'onReport' | 'calmMs'>;
-  readonly backlogs: Pick<Backlogs, 'report' | 'onReport' | 'hasOwn' | 'isOnlyHere'>;
+  readonly backlogs: Pick<ListenBacklogs, 'report' | 'onReport' | 'hasOwn' | 'isOnlyHere'>;
   machine(): Pick<StateMachine, 'level' | 'appliedIndex'>;
   now(): number;
 }

@@ -61,7 +61,7 @@ export class SlowDisk {
     }
     // Append an entry, even an empty one, because the followers' disks can prove faster only if they have something to
     // write.
-    if (role === 'leader' && membership.voters.length > 2 && !raft.pace().behind)
+    if (role === 'leader' && membership.voters.length > 2 && !raft.diskLatency().behind)
       this.leadership.proposeAnything(raft, machine, now);
     if (ms <= this.electionMs || now - (this.warnedAt.get(cause) ?? Number.NEGATIVE_INFINITY) < warnIntervalMs) return;
     this.warnedAt.set(cause, now);
@@ -80,7 +80,7 @@ export class SlowDisk {
    * as long as they did, which is normal disk variance.
    */
   private isOutpaced(raft: Raft, ms: number): boolean {
-    const { followerCommitTicks } = raft.pace();
+    const { followerCommitTicks } = raft.diskLatency();
     if (followerCommitTicks === undefined || raft.status().transferTarget !== undefined) return false;
     return ms > this.electionMs + 2 * followerCommitTicks * this.options.tickMs;
   }

@@ -8,7 +8,7 @@ import type { Index } from '../../base/ids.js';
 /** From this many synced writes on, the slow ones during startup hardly move the mean. */
 const syncsForMean = 100;
 
-export class Stages {
+export class WriteStages {
   /** Time from a command's arrival until it is sent to the leader, for the first command of each batch. */
   readonly queue = new Histogram();
   /** Duration of a synced disk write. */

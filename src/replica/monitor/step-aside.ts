@@ -1,13 +1,13 @@
 /**
  * Takes this member out of service while it lacks disk space, memory, a correct clock or a working disk and the quorum
- * can do without it, and raises the `aside` alarm for every member in that state. The phases are:
+ * can do without it, and raises the `aside` alarm for every member in that state. The serving states are:
  * - serving;
  * - leaving: clients are sent away, while leadership is transferred and requests in flight complete;
  * - paused: Raft gets no ticks or messages. To Raft this is a member that is down, so safety does not depend on any
  *   decision made here;
  * - catchingUp: Raft runs, but clients are not served yet. A member with a stalled disk waits here instead of pausing,
  *   so that it still helps the leader confirm reads if another voter fails.
- * A voter goes back to serving from any phase as soon as the quorum needs it. Its limits then apply to all writes.
+ * A voter goes back to serving from any serving state as soon as the quorum needs it. Its limits then apply to all writes.
  */
 
 import { ExponentialDelay } from '../../base/async/backoff.js';
@@ -18,8 +18,15 @@ import { electionMsOf, type ReplicaOptions } from '../options.js';
 import type { Alarm, Alarms } from './alarms.js';
 import type { DiskStall } from './disk-stall.js';
 import type { DiskStatus } from './disk-thresholds.js';
-import type { DataSize, MemberFitness, MemberReports, Phase, Report, Shortage } from './member-reports.js';
 import type { Quota } from './quota.js';
+import type {
+  DataSize,
+  MemberFitness,
+  ResourceShortage,
+  ServingState,
+  StatusReport,
+  StatusReports,
+} from './status-reports.js';
 
 /** A member that cannot reach a leader still counts as active for this many election timeouts. */
 const leaderlessElections = 3;
@@ -32,7 +39,7 @@ const retry = { minMs: 1_000, maxMs: 60_000 };
 const unmeasured: DiskStatus = { state: 'ok', freeBytes: 0, reserveBytes: 0 };
 
 interface Parts {
-  readonly reports: MemberReports;
+  readonly reports: StatusReports;
   readonly quota: Pick<Quota, 'isOutgrownBy'>;
   readonly stall: Pick<DiskStall, 'isStalled' | 'havePeersReported'>;
   readonly alarms: Pick<Alarms, 'list' | 'set'>;
@@ -47,8 +54,8 @@ interface Parts {
 }
 
 export class StepAside implements MemberFitness {
-  phase: Phase = 'serving';
-  shortage: Shortage;
+  servingState: ServingState = 'serving';
+  shortage: ResourceShortage;
   isActive = true;
   takesWork = false;
   isStalled = false;
@@ -65,29 +72,29 @@ export class StepAside implements MemberFitness {
     this.electionMs = electionMsOf(options);
   }
 
-  get report(): Report {
-    const { phase, shortage, isActive, takesWork, isStalled } = this;
+  get report(): StatusReport {
+    const { servingState, shortage, isActive, takesWork, isStalled } = this;
     const disk = this.parts.disk() ?? unmeasured;
-    return { phase, shortage, isActive, takesWork, isStalled, disk, data: sizeOf(this.parts.machine()) };
+    return { servingState, shortage, isActive, takesWork, isStalled, disk, data: sizeOf(this.parts.machine()) };
   }
 
   /** @param isIdle true if no write of this member is waiting for its outcome */
   tick(status: RaftStatus, isIdle: boolean, now: number): void {
     const { reports, stall } = this.parts;
-    const { phase, shortage, isActive, takesWork, isStalled } = this;
+    const { servingState, shortage, isActive, takesWork, isStalled } = this;
     const reachesLeader = status.leader !== undefined && this.parts.reaches(status.leader);
     if (reachesLeader || this.leaderSeenAt === undefined) this.leaderSeenAt = now;
     if (reports.allowsSteppingAside) {
       const lacking = this.currentShortage();
-      this.enter(this.nextPhase(lacking, status, isIdle, now), now);
-      if (lacking || this.phase === 'serving') this.shortage = lacking;
+      this.enter(this.nextServingState(lacking, status, isIdle, now), now);
+      if (lacking || this.servingState === 'serving') this.shortage = lacking;
     }
     const followsLeader = now - this.leaderSeenAt < leaderlessElections * this.electionMs && !this.parts.isLagging();
     this.isStalled = stall.isStalled;
-    this.isActive = this.phase === 'serving' && !status.recovering && !this.isStalled && followsLeader;
+    this.isActive = this.servingState === 'serving' && !status.recovering && !this.isStalled && followsLeader;
     this.takesWork = this.parts.takesWork();
     const hasChanged =
-      phase !== this.phase ||
+      servingState !== this.servingState ||
       shortage !== this.shortage ||
       isActive !== this.isActive ||
       takesWork !== this.takesWork ||
@@ -96,17 +103,22 @@ export class StepAside implements MemberFitness {
     this.updateAlarms();
   }
 
-  private nextPhase(shortage: Shortage, { role, leader }: RaftStatus, isIdle: boolean, now: number): Phase {
+  private nextServingState(
+    shortage: ResourceShortage,
+    { role, leader }: RaftStatus,
+    isIdle: boolean,
+    now: number,
+  ): ServingState {
     const { reports } = this.parts;
-    if (this.phase === 'serving')
+    if (this.servingState === 'serving')
       return shortage && reports.canDoWithoutSelf((peer) => !peer.shortage) ? 'leaving' : 'serving';
     if (!reports.canDoWithoutSelf() && this.canHoldData) return 'serving';
     if (shortage === 'stall') return 'catchingUp';
     const elapsedMs = now - this.enteredAt;
-    if (this.phase === 'leaving')
+    if (this.servingState === 'leaving')
       return (isIdle && role !== 'leader') || elapsedMs >= this.electionMs ? 'paused' : 'leaving';
     const mayReplicate = shortage === undefined || (shortage === 'disk' && this.hasRoomToCatchUp);
-    if (this.phase === 'paused')
+    if (this.servingState === 'paused')
       return mayReplicate && elapsedMs >= this.retryMs && (!shortage || this.hasClusterShrunk)
         ? 'catchingUp'
         : 'paused';
@@ -118,19 +130,19 @@ export class StepAside implements MemberFitness {
     return machine.compacting ? 'catchingUp' : 'paused';
   }
 
-  private enter(phase: Phase, now: number): void {
-    if (phase === this.phase) return;
-    if (phase === 'serving') {
+  private enter(servingState: ServingState, now: number): void {
+    if (servingState === this.servingState) return;
+    if (servingState === 'serving') {
       this.retryMs = 0;
       this.retryDelay.reset();
       this.leaderSeenAt = now;
       this.options.log.info({}, 'this member is back in service');
-    } else if (this.phase === 'catchingUp') this.retryMs = this.retryDelay.next();
-    this.phase = phase;
+    } else if (this.servingState === 'catchingUp') this.retryMs = this.retryDelay.next();
+    this.servingState = servingState;
     this.enteredAt = now;
   }
 
-  private currentShortage(): Shortage {
+  private currentShortage(): ResourceShortage {
     if (this.parts.disk()?.state === 'full') return 'disk';
     if (this.parts.quota.isOutgrownBy(this.clusterMemory, this.shortage === 'memory')) return 'memory';
     if (this.parts.hasWrongClock()) return 'clock';
@@ -166,7 +178,7 @@ export class StepAside implements MemberFitness {
     const before = alarms.list.filter(({ kind }) => kind === 'aside');
     const raised = members.list.flatMap(({ id, name }): Alarm | [] => {
       const fitness = reports.fitnessOf(id);
-      if (!fitness || fitness.phase === 'serving') return [];
+      if (!fitness || fitness.servingState === 'serving') return [];
       const message = asideMessage(name, fitness.shortage);
       const since = before.find(({ member }) => member === id)?.since ?? this.options.scheduler.wall();
       return { kind: 'aside', member: id, since, message };
@@ -190,7 +202,7 @@ function wholeBytes(estimate: number): number {
   return Math.max(0, Math.round(estimate));
 }
 
-function asideMessage(name: string, shortage: Shortage): string {
+function asideMessage(name: string, shortage: ResourceShortage): string {
   const [cause, fix] = {
     disk: ['its disk is almost full', 'free up space or enlarge the disk'],
     memory: [

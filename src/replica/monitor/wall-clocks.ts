@@ -96,7 +96,7 @@ export class WallClocks {
   private query(to: MemberId): void {
     const { transport, scheduler } = this.options;
     // Version 0.1.0 does not support clock queries.
-    if ((transport.statusOf(to)?.knows ?? since.first) === since.first) {
+    if ((transport.statusOf(to)?.maxLevel ?? since.first) === since.first) {
       this.readings.delete(to);
       return;
     }

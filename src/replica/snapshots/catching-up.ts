@@ -22,7 +22,7 @@ export interface PinnedLog {
   readonly applied: Index;
 }
 
-export class CatchingUp {
+export class CatchingUpFollowers {
   private readonly followers = new Map<MemberId, Follower>();
 
   constructor(private readonly stallMs: number) {}

@@ -62,7 +62,7 @@ class Receiving {
   }
 }
 
-export class Installer {
+export class SnapshotInstaller {
   private received: (ReceivedSnapshot & { readonly installed: (done: boolean) => void }) | undefined;
   private receiving: Receiving | undefined;
 

@@ -7,7 +7,7 @@ import type { Log } from '../../base/log.js';
 import type { RaftStatus, SnapshotMeta } from '../../core/raft/types.js';
 import type { Snapshot, StagedSnapshot, Store } from '../../storage/store.js';
 import type { IncomingSnapshot, Transport } from '../transport/transport.js';
-import { CatchingUp, type PinnedLog } from './catching-up.js';
+import { CatchingUpFollowers, type PinnedLog } from './catching-up.js';
 import { TransferProgress } from './progress.js';
 
 /** A completely received snapshot that is waiting for Raft to accept it. */
@@ -39,7 +39,7 @@ export class SnapshotSender {
   private readonly troubled = new Set<MemberId>();
   /** Failures that are reported late, because Raft retries on the next heartbeat. */
   private readonly delayed = new Set<{ readonly at: number; readonly report: () => void }>();
-  private readonly catchingUp: CatchingUp;
+  private readonly catchingUp: CatchingUpFollowers;
   private now = 0;
 
   constructor(
@@ -48,7 +48,7 @@ export class SnapshotSender {
     private readonly log: Log,
     private readonly stallMs: number,
   ) {
-    this.catchingUp = new CatchingUp(stallMs);
+    this.catchingUp = new CatchingUpFollowers(stallMs);
   }
 
   /** The log must be retained after this index, for the followers that are getting a snapshot or have just got one. */

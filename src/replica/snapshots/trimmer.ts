@@ -27,7 +27,7 @@ interface Point {
 /** The most log that is kept for lagging members while the disk is low on space. */
 const lowDiskKeepBytes = 8 * 2 ** 20;
 
-export class Trimmer {
+export class LogTrimmer {
   private points: Point[] = [];
   private bytes = 0;
   /** The total size of the applied entries at the point where the log was last trimmed. */

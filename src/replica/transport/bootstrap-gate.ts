@@ -6,7 +6,7 @@ import { namesText } from '../../base/conditions/text.js';
 import type { MemberId } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
 import type { Log } from '../../base/log.js';
-import type { Handshake, Refusal } from './handshake.js';
+import type { Handshake, RejectionDetails } from './handshake.js';
 import type { PeerLink } from './peer-link.js';
 import type { PeerStatus } from './transport.js';
 
@@ -65,8 +65,8 @@ export class BootstrapGate {
   }
 
   /** The rejections which show that a cluster exists, or that the peer means to start one without this member. */
-  get objections(): ReadonlyMap<MemberId, Refusal> {
-    const objections = new Map<MemberId, Refusal>();
+  get objections(): ReadonlyMap<MemberId, RejectionDetails> {
+    const objections = new Map<MemberId, RejectionDetails>();
     for (const [id, { refusal }] of this.links)
       if (refusal && (refusal.cause === 'sender' || provesCluster(refusal.status))) objections.set(id, refusal);
     return objections;

@@ -12,19 +12,19 @@ import { Connections } from '../../net/connections/connections.js';
 import type { PeerTls } from '../../net/tls/member-tls.js';
 import { BootstrapGate } from './bootstrap-gate.js';
 import { snapshotChannel } from './channel.js';
-import { type Handshake, handshakeMetadata, type Refusal } from './handshake.js';
-import { type History, isCommitted, mayExchange } from './history.js';
+import { type Handshake, handshakeMetadata, type RejectionDetails } from './handshake.js';
+import { type ClusterHistory, isCommitted, mayExchange } from './history.js';
 import { type LinkEvents, PeerLink } from './peer-link.js';
-import { PeerServer, type Self } from './peer-server.js';
-import { counted, PeerTraffic } from './peer-traffic.js';
+import { type LocalMember, PeerServer } from './peer-server.js';
+import { countChunks, PeerTraffic } from './peer-traffic.js';
 import { RestoreFence, type RestoreState } from './restore-fence.js';
-import { isOutdated, type Run } from './runs.js';
+import { isOutdated, type ProcessRun } from './runs.js';
 import { SnapshotStreamError, streamSnapshot } from './snapshot-stream.js';
 import type { Summary } from './summary.js';
 import type { PeerAddress, PeerMessage, PeerStatus, Transport, TransportHandlers } from './transport.js';
 
 export interface GrpcTransportOptions {
-  readonly self: Self;
+  readonly self: LocalMember;
   /** The other members. */
   readonly peers: readonly PeerAddress[];
   readonly clusterId: ClusterId;
@@ -33,7 +33,7 @@ export interface GrpcTransportOptions {
   /** Returns this member's status for each handshake. */
   readonly peerStatus: () => PeerStatus;
   /** The term and log index that this member's previous process reached, according to its data directory. */
-  readonly lastRun?: Run | undefined;
+  readonly lastRun?: ProcessRun | undefined;
   /**
    * Called if a peer has seen this member get further than its data directory shows, so the directory is an old copy.
    * The transport stops, and the member should too.
@@ -60,7 +60,7 @@ export interface GrpcTransportOptions {
 export interface OtherMember {
   readonly id: MemberId;
   /** Both are undefined if it runs a version before 0.9.0. */
-  readonly history: History | undefined;
+  readonly history: ClusterHistory | undefined;
   readonly summary: Summary | undefined;
 }
 
@@ -196,7 +196,7 @@ export class GrpcTransport implements Transport {
     };
   }
 
-  private onRefused(id: MemberId, { cause, status, summary }: Refusal, handlers: TransportHandlers): void {
+  private onRefused(id: MemberId, { cause, status, summary }: RejectionDetails, handlers: TransportHandlers): void {
     const history = status?.history;
     const own = this.options.peerStatus().history;
     if (isCommitted(history) && !isCommitted(own) && !mayExchange(own, history)) handlers.onOtherHistory?.();
@@ -249,7 +249,7 @@ export class GrpcTransport implements Transport {
     const peer = this.links.get(to);
     if (!peer || this.stopping.signal.aborted) return false;
     const metadata = handshakeMetadata(this.handshakeWith(to));
-    const sent = counted(chunks, (bytes) => {
+    const sent = countChunks(chunks, (bytes) => {
       peer.traffic.sentBytes += bytes;
     });
     const signals = signal ? [this.stopping.signal, signal] : [this.stopping.signal];

@@ -3,8 +3,15 @@ import type { ClusterId, MemberId } from '../../base/ids.js';
 import { since } from '../../base/levels.js';
 import { twoClustersGuide } from '../../base/text/history-advice.js';
 import type { Metadata } from '../../net/grpc/call.js';
-import { areSeparate, type History, historyText, lineagesDiffer, mayExchange, parseHistory } from './history.js';
-import type { Run } from './runs.js';
+import {
+  areSeparateClusters,
+  type ClusterHistory,
+  historyText,
+  lineagesDiffer,
+  mayExchange,
+  parseHistory,
+} from './history.js';
+import type { ProcessRun } from './runs.js';
 import { parseSummary, type Summary, summaryMetadata } from './summary.js';
 import type { PeerStatus } from './transport.js';
 
@@ -21,21 +28,21 @@ export interface Handshake extends PeerStatus {
   /** The sender's peer address as "host:port", or empty if not given. */
   readonly address: string;
   /** The term and log index that the sender's previous process reached, according to its data directory. */
-  readonly lastRun?: Run | undefined;
+  readonly lastRun?: ProcessRun | undefined;
   readonly summary?: Summary | undefined;
 }
 
 /** The receiver's state that decides whether a handshake is accepted. */
-export interface Receiver {
+export interface HandshakeReceiver {
   readonly clusterId: ClusterId;
   readonly restoreId?: number | undefined;
-  readonly history?: History | undefined;
+  readonly history?: ClusterHistory | undefined;
   /** If the receiver has no history: the one that it has found at the caller's address. */
-  readonly expected?: History | undefined;
+  readonly expected?: ClusterHistory | undefined;
   readonly id: MemberId;
   /** The cluster's feature level as the receiver knows it, and the highest level that the receiver supports. */
   readonly level: number;
-  readonly knows: number;
+  readonly maxLevel: number;
   isPeer(id: MemberId): boolean;
   /** False if the sender's certificate identifies a different member. */
   isCertified(id: MemberId): boolean;
@@ -45,7 +52,7 @@ export interface Receiver {
 }
 
 /** Why a stream is rejected. `cause` groups log lines, and `message` is shown to operators on both sides. */
-export interface Rejection {
+export interface HandshakeRejection {
   readonly cause:
     | 'handshake'
     | 'version'
@@ -73,7 +80,7 @@ const names = {
 const FOUNDED = 'quorate-founded';
 const RECOVERING = 'quorate-recovering';
 const ADDRESS = 'quorate-address';
-const KNOWS = 'quorate-level';
+const MAX_LEVEL = 'quorate-level';
 const FORMAT = 'quorate-format';
 const QUOTA = 'quorate-quota';
 const REMOVED = 'quorate-removed';
@@ -133,9 +140,9 @@ function integerIn(metadata: Metadata, name: string): number | undefined {
 
 /** The metadata that the receiver responds with when it accepts a stream. */
 export function statusMetadata(status: PeerStatus): SentMetadata {
-  const { bootstrapped, recovering, history, knows, format, quota } = status;
+  const { bootstrapped, recovering, history, maxLevel, format, quota } = status;
   const flags = { [FOUNDED]: bootstrapped ? '1' : '0', [RECOVERING]: recovering ? '1' : '0' };
-  const versions = { [KNOWS]: String(knows), [FORMAT]: String(format) };
+  const versions = { [MAX_LEVEL]: String(maxLevel), [FORMAT]: String(format) };
   const optional = {
     ...(quota !== undefined && { [QUOTA]: String(quota) }),
     ...(history && { [HISTORY]: historyText(history) }),
@@ -155,21 +162,21 @@ export function parsePeerStatus(metadata: Metadata): PeerStatus {
     bootstrapped: metadata.get(FOUNDED)[0] === '1',
     recovering: metadata.get(RECOVERING)[0] === '1',
     ...(history && { history }),
-    knows: levelIn(KNOWS),
+    maxLevel: levelIn(MAX_LEVEL),
     format: levelIn(FORMAT),
     ...(typeof quota === 'string' && /^\d{1,15}$/.test(quota) && { quota: Number(quota) }),
   };
 }
 
 /** The receiver's own state, which it sends when it rejects a member of a cluster with the same name. */
-export interface Refusal {
+export interface RejectionDetails {
   readonly cause: string;
   /** Undefined from versions before 0.9.0. */
   readonly status?: PeerStatus | undefined;
   readonly summary?: Summary | undefined;
 }
 
-export function refusalMetadata({ cause, status, summary }: Refusal): Record<string, Buffer> {
+export function rejectionMetadata({ cause, status, summary }: RejectionDetails): Record<string, Buffer> {
   const texts = { [CAUSE]: cause, ...(status && statusMetadata(status)), ...summaryMetadata(summary) };
   return Object.fromEntries(Object.entries(texts).map(([name, text]) => [name, Buffer.from(text)]));
 }
@@ -185,7 +192,7 @@ const releasedCauses = [
   ['restore', 'only one of these two members has data from that restore'],
 ] as const;
 
-export function parseRefusal(metadata: Metadata, message: string): Refusal | undefined {
+export function parseRejection(metadata: Metadata, message: string): RejectionDetails | undefined {
   const [cause] = metadata.get(CAUSE);
   if (typeof cause === 'string') return { cause, status: parsePeerStatus(metadata), summary: parseSummary(metadata) };
   const released = releasedCauses.find(([, wording]) => message.includes(wording));
@@ -217,11 +224,11 @@ export function hasSupersededFlag(metadata: Metadata): boolean {
  * Encodes the term and log index that the connecting member's previous process reached. The handshake request carries
  * them as stored on disk, and the response as the peer observed them.
  */
-export function lastRunMetadata(run: Run | undefined): SentMetadata {
+export function lastRunMetadata(run: ProcessRun | undefined): SentMetadata {
   return run ? { [LAST_RUN]: `${run.incarnation},${run.term},${run.index}` } : {};
 }
 
-export function parseLastRun(metadata: Metadata): Run | undefined {
+export function parseLastRun(metadata: Metadata): ProcessRun | undefined {
   const found = /^(\d{1,16}),(\d{1,16}),(\d{1,16})$/.exec(String(metadata.get(LAST_RUN)[0]));
   return found ? { incarnation: Number(found[1]), term: Number(found[2]), index: Number(found[3]) } : undefined;
 }
@@ -229,9 +236,9 @@ export function parseLastRun(metadata: Metadata): Run | undefined {
 export const peerPortMessage = 'this is the peer port, which only members of a Quorate cluster can use';
 
 /** Validates an incoming handshake. Returns undefined if it is accepted. */
-export function rejectionOf(offered: Handshake | undefined, own: Receiver): Rejection | undefined {
+export function rejectionOf(offered: Handshake | undefined, own: HandshakeReceiver): HandshakeRejection | undefined {
   if (!offered) return { cause: 'handshake', message: peerPortMessage };
-  const { clusterId, from, to, level, knows } = offered;
+  const { clusterId, from, to, level, maxLevel } = offered;
   if (clusterId !== own.clusterId) {
     const message = `this member belongs to cluster ${hex(own.clusterId)}, but the caller belongs to cluster ${hex(clusterId)}: if one was restored from the other, stop the members of the old cluster; otherwise compare "cluster" and the peer addresses in their settings`;
     return { cause: 'cluster', message };
@@ -248,8 +255,9 @@ export function rejectionOf(offered: Handshake | undefined, own: Receiver): Reje
     return { cause: 'addressee', message };
   }
   if (own.isRemoved(from)) return { cause: 'removed', message: `member ${hex(from)} was removed from the cluster` };
-  if (level > own.knows) return { cause: 'own version', message: tooOldMessage(own.nameOf(own.id), own.knows, level) };
-  if (knows < own.level) return { cause: 'version', message: tooOldMessage(own.nameOf(from), knows, own.level) };
+  if (level > own.maxLevel)
+    return { cause: 'own version', message: tooOldMessage(own.nameOf(own.id), own.maxLevel, level) };
+  if (maxLevel < own.level) return { cause: 'version', message: tooOldMessage(own.nameOf(from), maxLevel, own.level) };
   if (!own.isPeer(from)) {
     const message = `member ${hex(from)} is not in the membership known to member ${hex(own.id)}: a new member must join with "quorate member --join"`;
     return { cause: 'sender', message };
@@ -257,15 +265,15 @@ export function rejectionOf(offered: Handshake | undefined, own: Receiver): Reje
   return undefined;
 }
 
-function mismatchOf(offered: Handshake, own: Receiver): Rejection | undefined {
+function mismatchOf(offered: Handshake, own: HandshakeReceiver): HandshakeRejection | undefined {
   const { from, history, restoreId, bootstrapped, summary } = offered;
   const [caller, receiver] = [summary?.name ?? own.nameOf(from), own.nameOf(own.id)];
-  const separate = (cause: 'history' | 'restore', why: string): Rejection => ({
+  const separate = (cause: 'history' | 'restore', why: string): HandshakeRejection => ({
     cause,
     message: `${caller} and ${receiver} have the data of different clusters with the same name${why}. Keep all data directories until you have chosen a side: see ${twoClustersGuide}`,
   });
   if (restoreId === own.restoreId) {
-    if (areSeparate(history, own.history)) return separate('history', '');
+    if (areSeparateClusters(history, own.history)) return separate('history', '');
     if (mayExchange(history, own.history ?? own.expected)) return undefined;
     return { cause: 'undecided', message: 'the cluster is being bootstrapped' };
   }

@@ -15,7 +15,7 @@ import { BYTES, VARINT, WireWriter } from '../../wire/proto/wire-writer.js';
 import type { PeerMessage, QueryMessage } from './transport.js';
 
 /** Field numbers in PeerMessage. */
-const Kind = {
+const MessageField = {
   preVoteRequest: 1,
   preVoteReply: 2,
   voteRequest: 3,
@@ -31,75 +31,85 @@ const Kind = {
   forward: 13,
   change: 14,
   subscribers: 15,
-  contents: 16,
+  hashCheck: 16,
   clock: 17,
-  inquiry: 18,
-  disk: 19,
+  peerQuery: 18,
+  statusReport: 19,
   overload: 20,
   history: 21,
 } as const satisfies Record<PeerMessage['kind'], number>;
 
 /** The request/response kinds, which share one shape: a token, a response flag and a payload. */
 const queryKinds: Readonly<Record<number, QueryMessage['kind']>> = {
-  [Kind.clock]: 'clock',
-  [Kind.change]: 'change',
-  [Kind.subscribers]: 'subscribers',
-  [Kind.contents]: 'contents',
-  [Kind.inquiry]: 'inquiry',
-  [Kind.disk]: 'disk',
-  [Kind.overload]: 'overload',
-  [Kind.history]: 'history',
+  [MessageField.clock]: 'clock',
+  [MessageField.change]: 'change',
+  [MessageField.subscribers]: 'subscribers',
+  [MessageField.hashCheck]: 'hashCheck',
+  [MessageField.peerQuery]: 'peerQuery',
+  [MessageField.statusReport]: 'statusReport',
+  [MessageField.overload]: 'overload',
+  [MessageField.history]: 'history',
 };
-const newestKind = Math.max(...Object.values(Kind));
+const newestKind = Math.max(...Object.values(MessageField));
 
 const ENTRIES = 5;
 const COMMANDS = 4;
 
-/** The numeric fields 1 to 6 of a message. The only other fields are entries and commands. */
-class Numbers {
-  a = 0;
-  b = 0;
-  c = 0;
-  d = 0;
-  e = 0;
-  f = 0;
+/**
+ * The varint fields of one peer message, by protobuf field number: `field1` is the field numbered 1 in peer.proto. Their
+ * meaning depends on the message's kind (see varintsOf). The only other fields are entries, commands and payloads.
+ */
+class VarintFields {
+  field1 = 0;
+  field2 = 0;
+  field3 = 0;
+  field4 = 0;
+  field5 = 0;
+  field6 = 0;
 
-  set(a: number, b: number, c: number, d: number, e: number, f = 0): this {
-    this.a = a;
-    this.b = b;
-    this.c = c;
-    this.d = d;
-    this.e = e;
-    this.f = f;
+  set(field1: number, field2: number, field3: number, field4: number, field5: number, field6 = 0): this {
+    this.field1 = field1;
+    this.field2 = field2;
+    this.field3 = field3;
+    this.field4 = field4;
+    this.field5 = field5;
+    this.field6 = field6;
     return this;
   }
 
   get size(): number {
-    const { a, b, c, d, e, f } = this;
-    return fieldSize(a) + fieldSize(b) + fieldSize(c) + fieldSize(d) + fieldSize(e) + fieldSize(f);
+    const { field1, field2, field3, field4, field5, field6 } = this;
+    return (
+      fieldSize(field1) +
+      fieldSize(field2) +
+      fieldSize(field3) +
+      fieldSize(field4) +
+      fieldSize(field5) +
+      fieldSize(field6)
+    );
   }
 
   write(writer: WireWriter): void {
-    writer.numberField(1, this.a);
-    writer.numberField(2, this.b);
-    writer.numberField(3, this.c);
-    writer.numberField(4, this.d);
-    writer.numberField(5, this.e);
-    writer.numberField(6, this.f);
+    writer.numberField(1, this.field1);
+    writer.numberField(2, this.field2);
+    writer.numberField(3, this.field3);
+    writer.numberField(4, this.field4);
+    writer.numberField(5, this.field5);
+    writer.numberField(6, this.field6);
   }
 
   put(field: number, value: number): void {
-    if (field === 1) this.a = value;
-    else if (field === 2) this.b = value;
-    else if (field === 3) this.c = value;
-    else if (field === 4) this.d = value;
-    else if (field === 5) this.e = value;
-    else if (field === 6) this.f = value;
+    if (field === 1) this.field1 = value;
+    else if (field === 2) this.field2 = value;
+    else if (field === 3) this.field3 = value;
+    else if (field === 4) this.field4 = value;
+    else if (field === 5) this.field5 = value;
+    else if (field === 6) this.field6 = value;
   }
 }
 
 /** Shared between calls, which is safe because encoding and decoding are synchronous. */
-const numbers = new Numbers();
+const varints = new VarintFields();
 
 /** Encodes the messages, in order, as one envelope. */
 export function encodeEnvelope(messages: readonly PeerMessage[]): Buffer {
@@ -108,7 +118,7 @@ export function encodeEnvelope(messages: readonly PeerMessage[]): Buffer {
   const writer = new WireWriter(size);
   for (const message of messages) {
     const body = bodySize(message);
-    const kind = Kind[message.kind];
+    const kind = MessageField[message.kind];
     writer.section(1, kindSize(kind, body));
     writer.section(kind, body);
     writeBody(writer, message);
@@ -120,7 +130,7 @@ export function encodeEnvelope(messages: readonly PeerMessage[]): Buffer {
 
 /** Returns the exact number of bytes that the message adds to an envelope. */
 export function encodedSize(message: PeerMessage): number {
-  return sectionSize(kindSize(Kind[message.kind], bodySize(message)));
+  return sectionSize(kindSize(MessageField[message.kind], bodySize(message)));
 }
 
 function kindSize(kind: number, body: number): number {
@@ -150,7 +160,7 @@ export function decodeEnvelope(bytes: Buffer, from: MemberId, to: MemberId): Pee
 }
 
 function bodySize(message: PeerMessage): number {
-  let size = numbersOf(message).size;
+  let size = varintsOf(message).size;
   if (message.kind === 'appendRequest') {
     for (const entry of message.entries) size += sectionSize(entrySize(entry));
   } else if (message.kind === 'forward') {
@@ -162,7 +172,7 @@ function bodySize(message: PeerMessage): number {
 }
 
 function writeBody(writer: WireWriter, message: PeerMessage): void {
-  numbersOf(message).write(writer);
+  varintsOf(message).write(writer);
   if (message.kind === 'appendRequest') {
     for (const entry of message.entries) {
       writer.section(ENTRIES, entrySize(entry));
@@ -188,43 +198,43 @@ function entrySize({ index, term, kind, data }: Entry): number {
 }
 
 /** Returns the numeric fields of a message. */
-function numbersOf(m: PeerMessage): Numbers {
+function varintsOf(m: PeerMessage): VarintFields {
   switch (m.kind) {
     case 'preVoteRequest':
-      return numbers.set(m.term, m.lastIndex, m.lastTerm, 0, 0);
+      return varints.set(m.term, m.lastIndex, m.lastTerm, 0, 0);
     case 'preVoteReply':
-      return numbers.set(m.term, Number(m.granted), m.requestTerm, 0, 0);
+      return varints.set(m.term, Number(m.granted), m.requestTerm, 0, 0);
     case 'voteRequest':
-      return numbers.set(m.term, m.lastIndex, m.lastTerm, Number(m.transfer), 0);
+      return varints.set(m.term, m.lastIndex, m.lastTerm, Number(m.transfer), 0);
     case 'voteReply':
-      return numbers.set(m.term, Number(m.granted), 0, 0, 0);
+      return varints.set(m.term, Number(m.granted), 0, 0, 0);
     case 'appendRequest':
-      return numbers.set(m.term, m.prevIndex, m.prevTerm, m.commit, 0, Number(m.quiet));
+      return varints.set(m.term, m.prevIndex, m.prevTerm, m.commit, 0, Number(m.quiet));
     case 'appendReply':
-      return numbers.set(m.term, Number(m.rejected), m.index, m.hintIndex, m.hintTerm);
+      return varints.set(m.term, Number(m.rejected), m.index, m.hintIndex, m.hintTerm);
     case 'heartbeat':
-      return numbers.set(m.term, m.commit, m.readRound, m.replicated, 0);
+      return varints.set(m.term, m.commit, m.readRound, m.replicated, 0);
     case 'heartbeatReply':
-      return numbers.set(m.term, m.readRound, Number(m.recovering), 0, 0);
+      return varints.set(m.term, m.readRound, Number(m.recovering), 0, 0);
     case 'readIndexRequest':
-      return numbers.set(m.term, m.token, 0, 0, 0);
+      return varints.set(m.term, m.token, 0, 0, 0);
     case 'readIndexReply':
-      return numbers.set(m.term, m.token, m.index, Number(m.refused), 0);
+      return varints.set(m.term, m.token, m.index, Number(m.refused), 0);
     case 'timeoutNow':
-      return numbers.set(m.term, 0, 0, 0, 0);
+      return varints.set(m.term, 0, 0, 0, 0);
     case 'transferRequest':
-      return numbers.set(m.term, m.target, 0, 0, 0);
+      return varints.set(m.term, m.target, 0, 0, 0);
     case 'forward':
-      return numbers.set(m.from, m.incarnation, m.firstSequence, 0, 0);
+      return varints.set(m.from, m.incarnation, m.firstSequence, 0, 0);
     case 'clock':
     case 'change':
     case 'subscribers':
-    case 'contents':
-    case 'inquiry':
-    case 'disk':
+    case 'hashCheck':
+    case 'peerQuery':
+    case 'statusReport':
     case 'overload':
     case 'history':
-      return numbers.set(m.token, Number(m.isResponse), 0, 0, 0);
+      return varints.set(m.token, Number(m.isResponse), 0, 0, 0);
     default:
       return unreachable(m);
   }
@@ -242,13 +252,13 @@ function readMessage(reader: Reader, end: number, from: MemberId, to: MemberId):
 }
 
 function readBody(reader: Reader, kind: number, end: number, from: MemberId, to: MemberId): PeerMessage | undefined {
-  const entries: Entry[] | undefined = kind === Kind.appendRequest ? [] : undefined;
-  const commands: Uint8Array[] | undefined = kind >= Kind.forward ? [] : undefined;
-  numbers.set(0, 0, 0, 0, 0);
+  const entries: Entry[] | undefined = kind === MessageField.appendRequest ? [] : undefined;
+  const commands: Uint8Array[] | undefined = kind >= MessageField.forward ? [] : undefined;
+  varints.set(0, 0, 0, 0, 0);
   while (reader.isBefore(end)) {
     const tag = reader.uint32();
     const field = tag >>> 3;
-    if ((tag & 7) === VARINT) numbers.put(field, reader.uint64());
+    if ((tag & 7) === VARINT) varints.put(field, reader.uint64());
     else if (entries && tag === ((ENTRIES << 3) | BYTES)) entries.push(readEntry(reader, reader.enter()));
     else if (commands && tag === ((COMMANDS << 3) | BYTES)) commands.push(reader.bytes());
     else reader.skipType(tag & 7);
@@ -257,29 +267,30 @@ function readBody(reader: Reader, kind: number, end: number, from: MemberId, to:
   const queryKind = queryKinds[kind];
   if (commands && queryKind) {
     const [data = emptyData] = commands;
-    return { kind: queryKind, from, to, token: numbers.a, isResponse: numbers.b !== 0, data };
+    return { kind: queryKind, from, to, token: varints.field1, isResponse: varints.field2 !== 0, data };
   }
-  if (commands) return { kind: 'forward', from, to, incarnation: numbers.b, firstSequence: numbers.c, commands };
-  return numbersOnly(kind, from, to);
+  if (commands)
+    return { kind: 'forward', from, to, incarnation: varints.field2, firstSequence: varints.field3, commands };
+  return varintOnlyMessage(kind, from, to);
 }
 
 function appendRequest(from: MemberId, to: MemberId, entries: readonly Entry[]): PeerMessage {
-  const { a, b, c, d, f } = numbers;
+  const { field1, field2, field3, field4, field6 } = varints;
   return {
     kind: 'appendRequest',
     from,
     to,
-    term: term(a),
-    prevIndex: index(b),
-    prevTerm: term(c),
-    commit: index(d),
-    quiet: f !== 0,
+    term: term(field1),
+    prevIndex: index(field2),
+    prevTerm: term(field3),
+    commit: index(field4),
+    quiet: field6 !== 0,
     entries,
   };
 }
 
 /**
- * Reads one log entry. It must not use the shared `numbers` object, which still holds the fields of the enclosing
+ * Reads one log entry. It must not use the shared `varints` object, which still holds the fields of the enclosing
  * append request.
  */
 function readEntry(reader: Reader, end: number): Entry {
@@ -309,34 +320,59 @@ function readEntry(reader: Reader, end: number): Entry {
 const emptyData = Buffer.alloc(0);
 
 /** Builds a message that has only numeric fields. Returns undefined for an unknown kind. */
-function numbersOnly(kind: number, from: MemberId, to: MemberId): PeerMessage | undefined {
-  const { a, b, c, d, e } = numbers;
-  const t = term(a);
+function varintOnlyMessage(kind: number, from: MemberId, to: MemberId): PeerMessage | undefined {
+  const { field1, field2, field3, field4, field5 } = varints;
+  const t = term(field1);
   switch (kind) {
-    case Kind.preVoteRequest:
-      return { kind: 'preVoteRequest', from, to, term: t, lastIndex: index(b), lastTerm: term(c) };
-    case Kind.preVoteReply:
-      return { kind: 'preVoteReply', from, to, term: t, granted: b !== 0, requestTerm: term(c) };
-    case Kind.voteRequest:
-      return { kind: 'voteRequest', from, to, term: t, lastIndex: index(b), lastTerm: term(c), transfer: d !== 0 };
-    case Kind.voteReply:
-      return { kind: 'voteReply', from, to, term: t, granted: b !== 0 };
-    case Kind.appendReply: {
-      const [rejected, hintIndex] = [b !== 0, index(d)];
-      return { kind: 'appendReply', from, to, term: t, rejected, index: index(c), hintIndex, hintTerm: term(e) };
+    case MessageField.preVoteRequest:
+      return { kind: 'preVoteRequest', from, to, term: t, lastIndex: index(field2), lastTerm: term(field3) };
+    case MessageField.preVoteReply:
+      return { kind: 'preVoteReply', from, to, term: t, granted: field2 !== 0, requestTerm: term(field3) };
+    case MessageField.voteRequest:
+      return {
+        kind: 'voteRequest',
+        from,
+        to,
+        term: t,
+        lastIndex: index(field2),
+        lastTerm: term(field3),
+        transfer: field4 !== 0,
+      };
+    case MessageField.voteReply:
+      return { kind: 'voteReply', from, to, term: t, granted: field2 !== 0 };
+    case MessageField.appendReply: {
+      const [rejected, hintIndex] = [field2 !== 0, index(field4)];
+      return {
+        kind: 'appendReply',
+        from,
+        to,
+        term: t,
+        rejected,
+        index: index(field3),
+        hintIndex,
+        hintTerm: term(field5),
+      };
     }
-    case Kind.heartbeat:
-      return { kind: 'heartbeat', from, to, term: t, commit: index(b), readRound: c, replicated: index(d) };
-    case Kind.heartbeatReply:
-      return { kind: 'heartbeatReply', from, to, term: t, readRound: b, recovering: c !== 0 };
-    case Kind.readIndexRequest:
-      return { kind: 'readIndexRequest', from, to, term: t, token: b };
-    case Kind.readIndexReply:
-      return { kind: 'readIndexReply', from, to, term: t, token: b, index: index(c), refused: d !== 0 };
-    case Kind.timeoutNow:
+    case MessageField.heartbeat:
+      return {
+        kind: 'heartbeat',
+        from,
+        to,
+        term: t,
+        commit: index(field2),
+        readRound: field3,
+        replicated: index(field4),
+      };
+    case MessageField.heartbeatReply:
+      return { kind: 'heartbeatReply', from, to, term: t, readRound: field2, recovering: field3 !== 0 };
+    case MessageField.readIndexRequest:
+      return { kind: 'readIndexRequest', from, to, term: t, token: field2 };
+    case MessageField.readIndexReply:
+      return { kind: 'readIndexReply', from, to, term: t, token: field2, index: index(field3), refused: field4 !== 0 };
+    case MessageField.timeoutNow:
       return { kind: 'timeoutNow', from, to, term: t };
-    case Kind.transferRequest:
-      return { kind: 'transferRequest', from, to, term: t, target: b as MemberId };
+    case MessageField.transferRequest:
+      return { kind: 'transferRequest', from, to, term: t, target: field2 as MemberId };
     default:
       return undefined;
   }

@@ -24,15 +24,15 @@ import {
   loadingCause,
   parseLastRun,
   parsePeerStatus,
-  parseRefusal,
-  type Refusal,
+  parseRejection,
+  type RejectionDetails,
   tooOldMessage,
 } from './handshake.js';
 import { historyText } from './history.js';
 import { Outbox } from './outbox.js';
 import { encrypt } from './peer-tls.js';
 import { PeerTraffic } from './peer-traffic.js';
-import type { Run } from './runs.js';
+import type { ProcessRun } from './runs.js';
 import type { PeerAddress, PeerMessage, PeerStatus } from './transport.js';
 
 const DIAL_TIMEOUT_MS = 1_000;
@@ -53,14 +53,14 @@ export interface LinkEvents {
   onDisconnected(peer: MemberId, refused: boolean): void;
   onRemoved?(): void;
   /** Called each time a member of a cluster with the same name rejects the handshake. */
-  onRefused(refusal: Refusal): void;
+  onRefused(refusal: RejectionDetails): void;
   /** Called if the peer was restored from a backup, and this member has the data of another era. */
   onSuperseded?(): void;
   /**
    * Called when the peer first accepts this member's handshake. Returns false to abandon the connection.
    * @param seen the peer's record of this member's previous incarnation, used to detect an outdated data directory
    */
-  onFirstAccepted(seen: Run | undefined): boolean;
+  onFirstAccepted(seen: ProcessRun | undefined): boolean;
   /** Called if the peer is already connected to another process with this member's ID. */
   onDuplicate(message: string): void;
 }
@@ -97,7 +97,7 @@ export class PeerLink {
    * Why the peer rejected the last handshake. If the peer had data, this stays while it is unreachable, because its
    * cluster still exists.
    */
-  refusal: Refusal | undefined;
+  refusal: RejectionDetails | undefined;
   /** This member's history, as the peer knows it from the current stream. */
   private toldHistory = '';
   private readonly throttledLog: ThrottledLog;
@@ -154,7 +154,7 @@ export class PeerLink {
 
   /** Sends this member's history if it has changed, ahead of any message that depends on it. */
   tellHistory(): void {
-    if (!this.status || this.status.knows < since.oneHistory) return;
+    if (!this.status || this.status.maxLevel < since.oneHistory) return;
     const { from, to, history } = this.handshake();
     const text = historyText(history);
     if (text === this.toldHistory) return;
@@ -165,7 +165,7 @@ export class PeerLink {
   /** Disconnects if the peer does not support the cluster's new feature level. */
   dropOlder(level: number): void {
     const { status } = this;
-    if (status && status.knows < level) this.disconnectOlder(status.knows, level);
+    if (status && status.maxLevel < level) this.disconnectOlder(status.maxLevel, level);
   }
 
   /** Updates the peer's configured address. An open stream is kept. */
@@ -262,13 +262,13 @@ export class PeerLink {
     this.handshakeTimer = setTimeout(() => this.onEnded(undefined), HANDSHAKE_TIMEOUT_MS);
   }
 
-  private onAccepted(call: ClientStream, status: PeerStatus, seen: Run | undefined): void {
+  private onAccepted(call: ClientStream, status: PeerStatus, seen: ProcessRun | undefined): void {
     clearTimeout(this.handshakeTimer);
     this.isRefused = false;
     if (!this.peerStatus && !this.events.onFirstAccepted(seen)) return;
     const { level } = this.handshake();
-    if (status.knows < level) {
-      this.disconnectOlder(status.knows, level);
+    if (status.maxLevel < level) {
+      this.disconnectOlder(status.maxLevel, level);
       return;
     }
     this.peerStatus = status;
@@ -299,7 +299,7 @@ export class PeerLink {
       this.loss = 'untold';
       this.delay.reset(FIRST_DELAY_AFTER_LOSS_MS);
     }
-    const refusal = end && parseRefusal(end.metadata, end.details);
+    const refusal = end && parseRejection(end.metadata, end.details);
     this.isRefused = refusal?.cause === loadingCause;
     if (refusal) {
       this.refusal = refusal;
@@ -332,12 +332,12 @@ export class PeerLink {
   }
 
   /** Disconnects from a peer that is too old, but keeps retrying in case it is upgraded. */
-  private disconnectOlder(knows: number, level: number): void {
+  private disconnectOlder(maxLevel: number, level: number): void {
     const { name } = this.peer;
     this.throttledLog.warn(
       'older',
       { peer: name, address: this.currentAddress },
-      `disconnecting from ${name}: ${tooOldMessage(name, knows, level)}`,
+      `disconnecting from ${name}: ${tooOldMessage(name, maxLevel, level)}`,
     );
     if (this.connected) this.loss = 'untold';
     this.closeStream();

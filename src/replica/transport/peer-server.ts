@@ -22,24 +22,24 @@ import { sessionOptions } from './channel.js';
 import {
   duplicateMetadata,
   type Handshake,
+  type HandshakeRejection,
   lastRunMetadata,
   loadingMetadata,
   parseHandshake,
   peerPortMessage,
-  type Rejection,
-  refusalMetadata,
+  rejectionMetadata,
   rejectionOf,
   removedMetadata,
   statusMetadata,
   supersededMetadata,
   tooOldMessage,
 } from './handshake.js';
-import { type History, isCommitted, mayExchange, parseHistory } from './history.js';
+import { type ClusterHistory, isCommitted, mayExchange, parseHistory } from './history.js';
 import { IncomingRecords } from './incoming-records.js';
 import { decodeEnvelope } from './messages.js';
 import { PeerPort } from './peer-port.js';
 import { peerPortTls } from './peer-tls.js';
-import { counted, type PeerTraffic } from './peer-traffic.js';
+import { countChunks, type PeerTraffic } from './peer-traffic.js';
 import type { RestoreFence } from './restore-fence.js';
 import { PeerRuns } from './runs.js';
 import { incomingSnapshot } from './snapshot-stream.js';
@@ -47,7 +47,7 @@ import type { Summary } from './summary.js';
 import type { PeerMessage, PeerStatus, TransportHandlers } from './transport.js';
 
 /** This member. */
-export interface Self {
+export interface LocalMember {
   readonly id: MemberId;
   readonly name: string;
   readonly peerAddress: string;
@@ -58,7 +58,7 @@ export interface Self {
 }
 
 export interface PeerServerOptions {
-  readonly self: Self;
+  readonly self: LocalMember;
   readonly clusterId: ClusterId;
   readonly restore: RestoreFence;
   /** A live view of the other members. */
@@ -67,7 +67,7 @@ export interface PeerServerOptions {
   readonly peerStatus: () => PeerStatus;
   readonly summary: () => Summary | undefined;
   /** Returns the committed history that this member's own connection to the peer has found, if any. */
-  readonly historyAt: (peer: MemberId) => History | undefined;
+  readonly historyAt: (peer: MemberId) => ClusterHistory | undefined;
   /** Called when a caller is rejected for having another cluster's data. */
   readonly onOtherCluster: (caller: Handshake) => void;
   /** Returns the cluster's current feature level. */
@@ -93,7 +93,7 @@ export interface PeerServerOptions {
 
 interface Incoming extends Handshake {
   /** The sender updates it on the stream. */
-  history?: History | undefined;
+  history?: ClusterHistory | undefined;
   readonly traffic: PeerTraffic;
   /** @param code with UNAVAILABLE, the peer calls again at once */
   close(reason: string, code?: number): void;
@@ -194,8 +194,8 @@ export class PeerServer {
 
   /** Closes the streams from peers that do not support the cluster's new feature level. */
   dropOlder(level: number): void {
-    for (const [from, { knows, close }] of this.incoming)
-      if (knows < level) close(tooOldMessage(this.nameOf(from), knows, level));
+    for (const [from, { maxLevel, close }] of this.incoming)
+      if (maxLevel < level) close(tooOldMessage(this.nameOf(from), maxLevel, level));
   }
 
   /** Closes the streams from peers of another history. The handshake rejects them when they call again. */
@@ -224,7 +224,7 @@ export class PeerServer {
     const isSecond = older && older.incarnation !== incarnation && older.address !== address;
     // A member with data stops only for a duplicate that is known to share its history.
     const isUnproven =
-      isSecond && isCommitted(handshake.history) && older.knows >= since.oneHistory && !isCommitted(older.history);
+      isSecond && isCommitted(handshake.history) && older.maxLevel >= since.oneHistory && !isCommitted(older.history);
     if (older && (isUnproven || !mayExchange(older.history, handshake.history))) {
       call.end({ code: UNAVAILABLE, details: 'another member is connected under the same name' });
       return ignoreRequests;
@@ -313,7 +313,7 @@ export class PeerServer {
   private async install(records: IncomingRecords, from: MemberId, traffic: PeerTraffic): Promise<boolean> {
     const snapshot = await incomingSnapshot(records, from);
     if (!snapshot) throw new DecodeError('a snapshot must begin with a start record');
-    const chunks = counted(snapshot.chunks, (bytes) => {
+    const chunks = countChunks(snapshot.chunks, (bytes) => {
       traffic.receivedBytes += bytes;
     });
     return this.handlers.onSnapshot({ ...snapshot, chunks });
@@ -338,7 +338,7 @@ export class PeerServer {
       id: self.id,
       isCertified: (id) => certified === undefined || certified.includes(peerNames.get(id) ?? certified[0] ?? ''),
       level: level(),
-      knows: status.knows,
+      maxLevel: status.maxLevel,
       isPeer: (id) => peerNames.has(id) || (handshake !== undefined && onUnknown(handshake, certified?.[0])),
       isRemoved: (id) => removed.has(id),
       nameOf: (id) => this.nameOf(id),
@@ -356,9 +356,9 @@ export class PeerServer {
   }
 
   /** Rejects a member of a cluster with the same name, and tells it this member's state. */
-  private refuse(call: StreamCall, caller: Handshake, { cause, message }: Rejection): void {
+  private refuse(call: StreamCall, caller: Handshake, { cause, message }: HandshakeRejection): void {
     const { peerStatus, summary, restore, onOtherCluster } = this.options;
-    const metadata = refusalMetadata({ cause, status: peerStatus(), summary: summary() });
+    const metadata = rejectionMetadata({ cause, status: peerStatus(), summary: summary() });
     if (cause === 'undecided') call.end({ code: UNAVAILABLE, details: message, metadata });
     else if (cause === 'removed') {
       call.end({ code: FAILED_PRECONDITION, details: message, metadata: { ...metadata, ...removedMetadata } });

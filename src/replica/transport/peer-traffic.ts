@@ -16,7 +16,7 @@ export class PeerTraffic {
 }
 
 /** Passes snapshot chunks through and reports the size of each to `count`. */
-export async function* counted(
+export async function* countChunks(
   chunks: AsyncIterable<Uint8Array>,
   count: (bytes: number) => void,
 ): AsyncGenerator<Uint8Array> {

@@ -4,11 +4,11 @@
  * help elect a leader that is missing committed entries.
  */
 import type { MemberId } from '../../base/ids.js';
-import { areSeparate, type History } from './history.js';
+import { areSeparateClusters, type ClusterHistory } from './history.js';
 import type { PeerMessage, PeerStatus } from './transport.js';
 
 /** One run of a member's process, and a lower bound for the term and index that it had persisted when it ended. */
-export interface Run {
+export interface ProcessRun {
   incarnation: number;
   term: number;
   index: number;
@@ -18,24 +18,24 @@ export interface Run {
  * Whether a data directory is older than what a peer has seen. The term is compared first, because only a later term
  * can truncate acknowledged entries.
  */
-export function isOutdated(stored: Run, seen: Run): boolean {
+export function isOutdated(stored: ProcessRun, seen: ProcessRun): boolean {
   return (stored.incarnation - seen.incarnation || stored.term - seen.term || stored.index - seen.index) < 0;
 }
 
 interface Caller extends Pick<PeerStatus, 'bootstrapped' | 'recovering' | 'history'> {
   readonly incarnation: number;
   /** The term and log index that the sender's previous process reached, according to its data directory. */
-  readonly lastRun?: Run | undefined;
+  readonly lastRun?: ProcessRun | undefined;
 }
 
 interface RunRecord {
   readonly incarnation: number;
-  readonly history: History | undefined;
+  readonly history: ClusterHistory | undefined;
   /**
    * The minimum progress that the peer's data directory must show. An older directory has lost data that this process
    * of the peer wrote.
    */
-  least: Run;
+  least: ProcessRun;
 }
 
 export class PeerRuns {
@@ -50,7 +50,7 @@ export class PeerRuns {
   onCall(peer: MemberId, { bootstrapped, recovering, incarnation, history }: Caller): void {
     const latest = this.latest.get(peer);
     const isNewDirectory = incarnation < (latest?.incarnation ?? 0) && (!bootstrapped || recovering);
-    if (!isNewDirectory && !areSeparate(history, latest?.history)) return;
+    if (!isNewDirectory && !areSeparateClusters(history, latest?.history)) return;
     this.latest.delete(peer);
     this.earlier.delete(peer);
   }
@@ -97,7 +97,7 @@ export class PeerRuns {
    * Returns the minimum progress that the peer's data directory must have, based on the peer's last active process
    * before `incarnation`.
    */
-  before(peer: MemberId, incarnation: number): Run | undefined {
+  before(peer: MemberId, incarnation: number): ProcessRun | undefined {
     const latest = this.latest.get(peer);
     return (latest?.incarnation === incarnation ? this.earlier.get(peer) : latest)?.least;
   }

@@ -4,7 +4,7 @@
  */
 import type { MemberId, Term } from '../../base/ids.js';
 import type { RaftMessage, SnapshotMeta } from '../../core/raft/types.js';
-import type { History } from './history.js';
+import type { ClusterHistory } from './history.js';
 
 /** Encoded commands that a member forwards to the leader. */
 export interface ForwardMessage {
@@ -40,12 +40,12 @@ export interface ClockMessage extends Omit<ChangeMessage, 'kind'> {
   readonly kind: 'clock';
 }
 /** A member's free disk space and fitness. It has no response, and its token is unused. */
-export interface DiskMessage extends Omit<ChangeMessage, 'kind'> {
-  readonly kind: 'disk';
+export interface StatusReportMessage extends Omit<ChangeMessage, 'kind'> {
+  readonly kind: 'statusReport';
 }
 /**
  * Reports that the sender is overloaded, and has no response. If `isResponse` is set, it reports only a backlog
- * (monitor/backlogs.ts): the token is the longest wait in milliseconds, or 0 at the end. Versions before 0.8.0 take
+ * (monitor/listen-backlogs.ts): the token is the longest wait in milliseconds, or 0 at the end. Versions before 0.8.0 take
  * either for an overload.
  */
 export interface OverloadMessage extends Omit<ChangeMessage, 'kind'> {
@@ -56,8 +56,8 @@ export interface HistoryMessage extends Omit<ChangeMessage, 'kind'> {
   readonly kind: 'history';
 }
 /** The leader's query for a member's data hashes, or its response. */
-export interface ContentsMessage {
-  readonly kind: 'contents';
+export interface HashCheckMessage {
+  readonly kind: 'hashCheck';
   readonly from: MemberId;
   readonly to: MemberId;
   /** Chosen by the leader and echoed in the response. */
@@ -67,18 +67,18 @@ export interface ContentsMessage {
 }
 /** A query for data that only one member has, or its response. */
 export interface PeerQueryMessage extends Omit<SubscribersMessage, 'kind'> {
-  readonly kind: 'inquiry';
+  readonly kind: 'peerQuery';
 }
 
 /** The request/response messages between members that are not part of Raft. */
 export type QueryMessage =
   | ChangeMessage
   | ClockMessage
-  | DiskMessage
+  | StatusReportMessage
   | OverloadMessage
   | HistoryMessage
   | SubscribersMessage
-  | ContentsMessage
+  | HashCheckMessage
   | PeerQueryMessage;
 export type PeerMessage = RaftMessage | ForwardMessage | QueryMessage;
 
@@ -89,9 +89,9 @@ export interface PeerStatus {
   /** True if the member has lost data and not recovered yet. It does not vote or count toward a quorum. */
   readonly recovering: boolean;
   /** Undefined if the member has no log and no leader, or runs a version before 0.9.0. */
-  readonly history?: History | undefined;
+  readonly history?: ClusterHistory | undefined;
   /** The highest feature level that the member's version supports (base/levels.ts). */
-  readonly knows: number;
+  readonly maxLevel: number;
   /** The feature level required to open the member's data directory. */
   readonly format: number;
   /** The member's memory quota (replica/monitor/quota.ts). Version 0.1.0 does not report it. */

@@ -7,8 +7,8 @@ import { RecentMap } from '../../base/collections/recent-map.js';
 import { limits } from '../../base/limits.js';
 import { processMemory } from '../../base/memory/process-memory.js';
 import { consumerName } from '../../core/model/consumer.js';
-import type { CallCounts, Exit } from './reports.js';
-import type { Documents, Subscription } from './subscriptions.js';
+import type { CallCounts, ProcessExit } from './reports.js';
+import type { Subscription, WatchedDocuments } from './subscriptions.js';
 
 export interface EndedProcess {
   readonly watch: string;
@@ -20,10 +20,10 @@ export interface EndedProcess {
   /** Its last requests, unless a release keeps its whole subscription. */
   readonly counts: CallCounts | undefined;
   /** Undefined if its watch broke. */
-  exit: Exit | undefined;
+  exit: ProcessExit | undefined;
 }
 
-export interface ExitHistory extends Pick<Subscription<Documents>, 'subject' | 'address'> {
+export interface ExitHistory extends Pick<Subscription<WatchedDocuments>, 'subject' | 'address'> {
   /** Oldest first. */
   readonly processes: readonly EndedProcess[];
 }
@@ -40,7 +40,10 @@ export class Exits implements Iterable<ExitHistory> {
   /** @param now a monotonic clock in milliseconds */
   constructor(private readonly now: () => number) {}
 
-  add({ subject, name, user = '', address, sinceMs, position }: Subscription<Documents>, isInRelease: boolean): void {
+  add(
+    { subject, name, user = '', address, sinceMs, position }: Subscription<WatchedDocuments>,
+    isInRelease: boolean,
+  ): void {
     const { namespace, consumer, reports, instances } = subject;
     // Clients of other protocols report no exits, and a process can close a watch and go on.
     if (!consumer || !reports || instances || (reports.leaving && !reports.exit)) return;
@@ -69,7 +72,7 @@ export class Exits implements Iterable<ExitHistory> {
       entries.delete(entries.oldestOfLargest.key);
   }
 
-  reportLate(watch: string, user: string | undefined, exit: Exit): void {
+  reportLate(watch: string, user: string | undefined, exit: ProcessExit): void {
     const ended = this.unreported.get(`${watch} ${user ?? ''}`);
     if (ended) ended.exit ??= exit;
   }

@@ -1,7 +1,7 @@
 /** Indexes watchers by key range, so that a change reaches the matching watchers without scanning the others. */
 import type { Key } from '../../base/ids.js';
 import { TO_THE_END } from '../../base/ranges.js';
-import type { Change, RevisionChanges } from '../../core/machine/types.js';
+import type { KeyChange, RevisionChanges } from '../../core/machine/types.js';
 import { IntervalTree } from './interval-tree.js';
 import type { KeyRange } from './types.js';
 import type { HubWatcher } from './watcher.js';
@@ -10,7 +10,7 @@ import type { HubWatcher } from './watcher.js';
 export class Group {
   readonly watchers = new Set<HubWatcher>();
   /** The changes of the current revision that fall in this group's key ranges. Empty between revisions. */
-  matched: Change[] = [];
+  matched: KeyChange[] = [];
 
   constructor(
     readonly id: string,
@@ -18,7 +18,7 @@ export class Group {
   ) {}
 
   /** Returns the matched changes, which are immutable from then on, and resets the list. */
-  take(): readonly Change[] {
+  take(): readonly KeyChange[] {
     const changes = this.matched;
     this.matched = [];
     return changes;
@@ -99,7 +99,7 @@ export class GroupIndex {
 
 const none: readonly Group[] = [];
 
-function addMatch(group: Group, change: Change, touched: Group[]): void {
+function addMatch(group: Group, change: KeyChange, touched: Group[]): void {
   const { matched } = group;
   if (matched.length === 0) touched.push(group);
   // Skip a duplicate: if the group's key ranges overlap, the same change matches twice in a row.

@@ -3,7 +3,7 @@
  */
 import { QuorateError } from '../../base/errors.js';
 import type { Key, Revision } from '../../base/ids.js';
-import type { Change, RevisionChanges, VersionRef } from '../../core/machine/types.js';
+import type { KeyChange, RevisionChanges, VersionRef } from '../../core/machine/types.js';
 import type { KeyVersion } from '../../core/model/key-version.js';
 import type { HistoryReader } from './types.js';
 
@@ -32,7 +32,7 @@ export class StoredHistory implements HistoryReader {
     // Check again, because a compaction during the scan may have removed versions from it.
     this.check(after);
     const revisions: RevisionChanges[] = [];
-    let changes: Change[] = [];
+    let changes: KeyChange[] = [];
     let last: Revision | undefined;
     for (const current of versions) {
       if (current.modRevision !== last) {

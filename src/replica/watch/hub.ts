@@ -4,7 +4,7 @@ import { assert } from '../../base/assert.js';
 import { afterUnref } from '../../base/async/timers.js';
 import type { Revision } from '../../base/ids.js';
 import type { Log } from '../../base/log.js';
-import type { Change, RevisionChanges } from '../../core/machine/types.js';
+import type { KeyChange, RevisionChanges } from '../../core/machine/types.js';
 import { CatchUp, type CatchUpHost } from './catch-up.js';
 import { GroupIndex } from './group-index.js';
 import { isCompacted } from './history.js';
@@ -278,7 +278,7 @@ export class Hub implements WatchHub, WatcherHost, CatchUpHost {
     return this.catchUps[sink.isOwn ? 1 : 0];
   }
 
-  private deliver(watcher: HubWatcher, revision: Revision, changes: readonly Change[]): void {
+  private deliver(watcher: HubWatcher, revision: Revision, changes: readonly KeyChange[]): void {
     if (!watcher.sink.isOwn) this.sent += changes.length;
     try {
       if (watcher.sink.onChanges(revision, changes) || watcher.state === 'ended') return;

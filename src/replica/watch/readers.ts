@@ -1,7 +1,7 @@
 /** Remembers the clients that have read a service but cannot acknowledge a drain, so that drains can wait them out. */
 
 /** How a client keeps its list of instances current. */
-export interface Refresh {
+export interface RefreshPolicy {
   /** The protocol, as people know it. */
   readonly protocol: string;
   /** The TTL or poll interval that the response states. */
@@ -23,7 +23,7 @@ export interface ReadersState {
 
 interface Reader {
   readonly name: string;
-  readonly refresh: Refresh;
+  readonly refresh: RefreshPolicy;
   reads: number;
   lastAt: number;
   /** The longest recent pause between two reads. */
@@ -49,7 +49,7 @@ export class Readers {
   constructor(private readonly now: () => number) {}
 
   /** @param service 'namespace/service', or 'namespace/' for a read of all services */
-  note(service: string, address: string, refresh: Refresh): void {
+  note(service: string, address: string, refresh: RefreshPolicy): void {
     const now = this.now();
     if (now - this.sweptAt > keptMs) this.sweep(now);
     const readers = this.byService.get(service) ?? new Map<string, Reader>();

@@ -10,19 +10,19 @@ import type { HeldBack } from '../../wire/proto/gen/quorate.js';
 export { type CallCounts, sumOfCounts };
 
 /** Why a process ends. It is `orderly` only after a termination signal or a normal return. */
-export interface Exit {
+export interface ProcessExit {
   readonly cause: 'orderly' | 'crash' | 'unknown';
   readonly reason: string;
 }
 
-/** A report from a stream or a poll. The fields are those of `Reports`. */
-export interface Report extends CallCounts {
+/** A report from a stream or a poll. The fields are those of `WatchReports`. */
+export interface WatchReport extends CallCounts {
   readonly revision: number;
   readonly heldBack: readonly HeldBack[];
   readonly tookMs: number;
   readonly instances: readonly ConsumerInstance[];
   readonly leaving: boolean;
-  readonly exit?: Exit | undefined;
+  readonly exit?: ProcessExit | undefined;
 }
 
 interface Period extends CallCounts {
@@ -37,7 +37,7 @@ const maxPeriods = 64;
 /** Periods that are no longer recent are merged into longer ones. */
 const [pastPeriodMs, maxPastPeriods] = [60_000, 30];
 
-export class Reports {
+export class WatchReports {
   /** The consumer has applied everything up to this revision, except the documents that it rejected (`heldBack`). */
   revision = 0;
   /** The revision that the watch confirmed first, or 0. A job works with the values that it had at its start. */
@@ -49,14 +49,14 @@ export class Reports {
   /** True if the consumer is closing its watch deliberately. */
   leaving = false;
   /** Set once the whole process is ending. */
-  exit: Exit | undefined;
+  exit: ProcessExit | undefined;
   private periods: Period[] = [];
   private past: Period[] = [];
 
   /** @param resumedAfter the consumer's revision when its watch moved to this member */
   constructor(private readonly resumedAfter = 0) {}
 
-  add(report: Report, nowMs: number): void {
+  add(report: WatchReport, nowMs: number): void {
     // A process can still crash during an orderly shutdown.
     if (this.exit?.cause !== 'crash') this.exit = report.exit ?? this.exit;
     this.leaving = (this.leaving || report.leaving) && this.exit?.cause !== 'crash';

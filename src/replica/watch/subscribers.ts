@@ -3,7 +3,7 @@
 import type { Revision } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
 import { Readers, type ReadersState } from './readers.js';
-import { type Followed, Subscriptions, type WatchPosition } from './subscriptions.js';
+import { Subscriptions, type WatchedServices, type WatchPosition } from './subscriptions.js';
 
 /** The progress of a service's subscribers on this member toward a revision. */
 export interface SubscribersState {
@@ -54,7 +54,7 @@ class SubscribedWatch {
 
   constructor(
     readonly subscriber: Subscriber,
-    readonly followed: Followed,
+    readonly followed: WatchedServices,
     public position: WatchPosition,
   ) {}
 
@@ -95,7 +95,7 @@ export class Subscribers {
   constructor(private readonly now: () => number) {}
 
   /** Registers a subscriber's watch. Returns a function to call when the watch ends. */
-  add(name: string, followed: Followed, position: WatchPosition, user?: string): () => void {
+  add(name: string, followed: WatchedServices, position: WatchPosition, user?: string): () => void {
     this.forgetEnded();
     let subscriber = this.byName.get(name);
     if (!subscriber) {
@@ -234,6 +234,6 @@ export class Subscribers {
   }
 }
 
-export function keysOf({ namespace, services }: Followed): string[] {
+export function keysOf({ namespace, services }: WatchedServices): string[] {
   return services.length === 0 ? [`${namespace}/`] : services.map((service) => `${namespace}/${service}`);
 }

@@ -4,10 +4,10 @@ import { limits } from '../../base/limits.js';
 import type { Consumer, ConsumerInstance } from '../../core/model/consumer.js';
 import { Exits } from './exits.js';
 import { FormerReaders, type ServiceReader, servicesOf } from './former-readers.js';
-import type { Report, Reports } from './reports.js';
+import type { WatchReport, WatchReports } from './reports.js';
 
 /** The services that a subscriber watches. */
-export interface Followed {
+export interface WatchedServices {
   readonly namespace: string;
   /** If empty, every service in the namespace. */
   readonly services: readonly string[];
@@ -29,7 +29,7 @@ export interface WatchPosition {
   readonly mayCache?: boolean;
 }
 
-export interface Documents {
+export interface WatchedDocuments {
   readonly kind: 'documents';
   readonly namespace: string;
   readonly selects: (key: string) => boolean;
@@ -37,16 +37,16 @@ export interface Documents {
   readonly selection: () => string;
   readonly consumer: Consumer | undefined;
   /** Undefined if the consumer does not send reports. */
-  readonly reports: Reports | undefined;
+  readonly reports: WatchReports | undefined;
   /** Looks up the instances of a consumer that cannot report them. Their health counts as its own. */
   readonly instances?: () => readonly ConsumerInstance[];
   /** The namespace of the services that the consumer passes the documents on to (see bakeOnlyLabel). */
   readonly standsFor?: string | undefined;
 }
 
-export type Subject = ({ readonly kind: 'services' } & Followed) | Documents;
+export type WatchSubject = ({ readonly kind: 'services' } & WatchedServices) | WatchedDocuments;
 
-export interface Subscription<Of extends Subject = Subject> {
+export interface Subscription<Of extends WatchSubject = WatchSubject> {
   readonly subject: Of;
   /** Empty if the subscriber gave no name. */
   readonly name: string;
@@ -60,11 +60,14 @@ export interface Subscription<Of extends Subject = Subject> {
   readonly end?: { readonly atMs: number; readonly revision: number };
 }
 
-export function isDocumentSubscription(subscription: Subscription): subscription is Subscription<Documents> {
+export function isDocumentSubscription(subscription: Subscription): subscription is Subscription<WatchedDocuments> {
   return subscription.subject.kind === 'documents';
 }
 
-export function readersOf({ namespace, selection, selects }: Documents, services: readonly string[]): ServiceReader[] {
+export function readersOf(
+  { namespace, selection, selects }: WatchedDocuments,
+  services: readonly string[],
+): ServiceReader[] {
   return services.map((service) => ({ service, namespace, selection: selection(), selects }));
 }
 
@@ -119,7 +122,7 @@ export class Subscriptions implements Iterable<Subscription> {
    * Records a consumer's report. Returns false if the user has no such open watch on this member. A report that the
    * consumer is leaving is accepted after the watch has ended, because the end of the stream may arrive first.
    */
-  report(name: string, user: string | undefined, report: Report): boolean {
+  report(name: string, user: string | undefined, report: WatchReport): boolean {
     if (report.exit) this.exits.reportLate(name, user, report.exit);
     const subscription = this.named.get(keyOf(name, user));
     if (!subscription || (subscription.end && !report.leaving && !report.exit)) return false;
@@ -129,7 +132,7 @@ export class Subscriptions implements Iterable<Subscription> {
     return true;
   }
 
-  record(reports: Reports, report: Report): void {
+  record(reports: WatchReports, report: WatchReport): void {
     // Request counts are not a change, because they alter nothing that the console shows.
     const shown = () => JSON.stringify([reports.revision, reports.heldBack, reports.leaving]);
     const before = shown();

@@ -1,6 +1,6 @@
 /** The watch hub's interface to the protocols. */
 import type { Key, Revision } from '../../base/ids.js';
-import type { Change, RevisionChanges } from '../../core/machine/types.js';
+import type { KeyChange, RevisionChanges } from '../../core/machine/types.js';
 import type { KeyVersion } from '../../core/model/key-version.js';
 
 /** `end` is exclusive. If it is undefined, the range is the single key; '\0' means the end of the key space. */
@@ -15,7 +15,7 @@ export interface WatchSink {
    * the same array, so its encoding can be cached. Return false for backpressure, as with a stream's write(): these
    * changes still count as delivered, nothing more is buffered, and the watcher continues from history after resume().
    */
-  onChanges(revision: Revision, changes: readonly Change[]): boolean;
+  onChanges(revision: Revision, changes: readonly KeyChange[]): boolean;
   /**
    * Called when the next revision to deliver has been compacted, which ends the watcher. A native stream then resyncs
    * and watches again; an etcd watch is canceled.
@@ -81,4 +81,4 @@ export interface WatchHub {
   readonly sent: number;
 }
 
-export type { Change, KeyVersion, RevisionChanges };
+export type { KeyChange, KeyVersion, RevisionChanges };

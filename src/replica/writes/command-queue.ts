@@ -1,12 +1,12 @@
 import { ANONYMOUS } from '../../base/ids.js';
-import type { OutcomeCallback, Waiting } from '../types.js';
+import type { OutcomeCallback, RequestHandle } from '../types.js';
 import { type Flow, RoundRobin } from './round-robin.js';
 
 /** The fixed cost of a queued command, in addition to its size, so that small commands are not free. */
 const costPerCommand = 1_024;
 
 /** A pending write. */
-export class PendingWrite implements Waiting {
+export class PendingWrite implements RequestHandle {
   /** The bytes that this command has in flight to the leader. */
   inFlightBytes = 0;
   /**

@@ -7,11 +7,11 @@ import type { StateMachine } from '../../core/machine/state-machine.js';
 import type { OriginState } from '../../core/machine/types.js';
 import type { Raft } from '../../core/raft/raft.js';
 import { type EncodedRun, encodeBatch, inspectBatch } from '../codec/batch-codec.js';
-import type { Backlogs } from '../monitor/backlogs.js';
+import type { ListenBacklogs } from '../monitor/listen-backlogs.js';
 import type { Overload } from '../monitor/overload.js';
-import type { Stages } from '../monitor/stages.js';
+import type { WriteStages } from '../monitor/stages.js';
+import { AppendQueue } from './append-queue.js';
 import { ClusterClock } from './cluster-clock.js';
-import { Intake } from './intake.js';
 import { PartitionWatch } from './partition-watch.js';
 import { SteadyMembers } from './steady-members.js';
 
@@ -25,7 +25,7 @@ interface Proposed {
 }
 
 export class Leadership {
-  private readonly intake = new Intake();
+  private readonly queue = new AppendQueue();
   private readonly clock: ClusterClock;
   readonly steady = new SteadyMembers();
   readonly partition: PartitionWatch;
@@ -47,8 +47,8 @@ export class Leadership {
     private readonly maxUnappliedBytes: number,
     private readonly wall: () => number,
     private readonly overload: Pick<Overload, 'calmMs'>,
-    private readonly backlogs: Pick<Backlogs, 'longestWaitMs'>,
-    private readonly stages?: Stages,
+    private readonly backlogs: Pick<ListenBacklogs, 'longestWaitMs'>,
+    private readonly stages?: WriteStages,
   ) {
     this.clock = new ClusterClock(electionMs);
     this.partition = new PartitionWatch(electionMs);
@@ -60,12 +60,12 @@ export class Leadership {
     let newest: ClusterTime = machine.clock;
     for (const member of members) {
       const origin = machine.originState(member);
-      if (origin) this.intake.note(member, origin.incarnation, origin.lastSequence);
+      if (origin) this.queue.note(member, origin.incarnation, origin.lastSequence);
     }
     for (const entry of raft.tailAfter(machine.appliedIndex)) {
       const { clock, origins } = inspectBatch(entry);
       if (clock > newest) newest = clock;
-      for (const { member, incarnation, lastSequence } of origins) this.intake.note(member, incarnation, lastSequence);
+      for (const { member, incarnation, lastSequence } of origins) this.queue.note(member, incarnation, lastSequence);
     }
     this.clock.begin(newest, now);
     this.lastProposalAt = now;
@@ -74,7 +74,7 @@ export class Leadership {
   /** Called on losing leadership. Queued commands are dropped, and the members that sent them will resend them. */
   end(): void {
     this.stages?.onDeposed();
-    this.intake.reset();
+    this.queue.reset();
     this.steady.reset();
     this.partition.reset();
     this.unproposed = [];
@@ -92,19 +92,19 @@ export class Leadership {
 
   /**
    * Queues commands from this or another member.
-   * @param applied that member's sequence state in the state machine, which may be ahead of what the intake knows
+   * @param applied that member's sequence state in the state machine, which may be ahead of what the queue knows
    */
   add(run: EncodedRun, applied: OriginState | undefined): void {
-    if (applied) this.intake.note(run.member, applied.incarnation, applied.lastSequence);
-    this.intake.add(run);
+    if (applied) this.queue.note(run.member, applied.incarnation, applied.lastSequence);
+    this.queue.add(run);
   }
 
   /** Appends all queued commands, unless too many bytes are already unapplied. */
   propose(raft: Raft, machine: StateMachine, now: number): void {
     if (!this.hasRoom(machine.appliedIndex)) return;
     if (this.unproposed.length === 0) {
-      if (this.intake.isEmpty) return;
-      for (const runs of this.intake.take()) this.unproposed.push(this.encode(runs, machine, now));
+      if (this.queue.isEmpty) return;
+      for (const runs of this.queue.take()) this.unproposed.push(this.encode(runs, machine, now));
     }
     this.append(raft, now);
   }
@@ -114,7 +114,7 @@ export class Leadership {
    * cluster clock for leases and canary analysis, since the clock advances only with commits.
    */
   proposeUpkeep(raft: Raft, machine: StateMachine, now: number): void {
-    if (!this.intake.isEmpty || this.unproposed.length > 0 || !this.hasRoom(machine.appliedIndex)) return;
+    if (!this.queue.isEmpty || this.unproposed.length > 0 || !this.hasRoom(machine.appliedIndex)) return;
     const { nextDeadline, backlog } = machine.status();
     const due = nextDeadline !== undefined && nextDeadline <= this.clock.peek(now, machine);
     const behind =
@@ -127,7 +127,7 @@ export class Leadership {
 
   /** Appends the queued commands, or an empty batch if there are none. */
   proposeAnything(raft: Raft, machine: StateMachine, now: number): void {
-    if (this.unproposed.length === 0 && this.intake.isEmpty) this.unproposed.push(this.encode([], machine, now));
+    if (this.unproposed.length === 0 && this.queue.isEmpty) this.unproposed.push(this.encode([], machine, now));
     this.propose(raft, machine, now);
   }
 

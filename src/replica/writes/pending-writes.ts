@@ -9,11 +9,11 @@ import { QuorateError } from '../../base/errors.js';
 import { limits } from '../../base/limits.js';
 import type { Outcome } from '../../core/machine/types.js';
 import { noopCommand } from '../codec/command-codec.js';
-import type { OutcomeCallback, Waiting } from '../types.js';
+import type { OutcomeCallback, RequestHandle } from '../types.js';
 import { CommandQueue, PendingWrite } from './command-queue.js';
 import { FairQueue, type QueueBounds, type ShedCalls } from './fair-queue.js';
 import { InFlightWindow } from './in-flight-window.js';
-import type { QuotaGate, Rejection } from './quota-gate.js';
+import type { QuotaGate, QuotaRejection } from './quota-gate.js';
 
 /** Maximum number of commands in one forward message. */
 const messageCommands = 2_000;
@@ -29,10 +29,10 @@ export interface PendingWriteBounds extends QueueBounds {
   readonly forwardCommands: number;
 }
 
-export interface Admission {
+export interface AdmissionControl {
   readonly gate: Pick<QuotaGate, 'isFarFromQuota' | 'check' | 'maxInFlightBytes'>;
   /** Called when the memory quota rejects a command. The implementation must respond to the command's caller. */
-  onRejected(pending: PendingWrite, rejection: Rejection): void;
+  onRejected(pending: PendingWrite, rejection: QuotaRejection): void;
 }
 
 export class PendingWrites {
@@ -69,7 +69,7 @@ export class PendingWrites {
     private readonly now: () => number,
     /** Reports how long the first command of each batch for the leader was queued, in milliseconds. */
     private readonly onDequeued: (waitMs: number) => void = () => {},
-    private readonly admission?: Admission,
+    private readonly admission?: AdmissionControl,
   ) {
     this.fairQueue = new FairQueue(bounds);
     this.window = new InFlightWindow(bounds.forwardCommands, Math.max(bounds.forwardCommands, limits.pendingCommands));
@@ -106,7 +106,13 @@ export class PendingWrites {
    * Queues a command, or fails it immediately with OVERLOADED if the queue rejects it.
    * @param maxGrowth an upper bound for the memory that it adds; 0 skips the quota check
    */
-  add(bytes: Uint8Array, deadline: number, done: OutcomeCallback, queue = this.defaultQueue, maxGrowth = 0): Waiting {
+  add(
+    bytes: Uint8Array,
+    deadline: number,
+    done: OutcomeCallback,
+    queue = this.defaultQueue,
+    maxGrowth = 0,
+  ): RequestHandle {
     const rejection = this.fairQueue.checkAdmission(queue, bytes.length);
     // Commands that arrive in the same turn share one clock reading.
     if (this.fairQueue.size === 0) this.clock = this.now();

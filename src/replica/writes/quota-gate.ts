@@ -26,16 +26,16 @@ const maxBytesPerWrite = 1_024;
 /** A document's name is part of two keys. */
 const maxNameCopies = 2;
 
-export type Verdict =
+export type QuotaVerdict =
   /**
    * The result of a quota check. If the command is admitted, `bytes` replaces it, and `growth` bytes of quota stay
    * reserved until it is applied.
    */
   | { readonly kind: 'admit'; readonly bytes: Uint8Array; readonly growth: number }
   | { readonly kind: 'wait' }
-  | Rejection;
+  | QuotaRejection;
 
-export interface Rejection {
+export interface QuotaRejection {
   readonly kind: 'reject';
   readonly error: QuorateError;
   readonly requestId: string;
@@ -75,7 +75,7 @@ export class QuotaGate {
    * Decides whether a command fits the memory quota, must wait, or is rejected.
    * @param inFlight the memory reserved by this member's unapplied commands
    */
-  check(bytes: Uint8Array, inFlight: number): Verdict {
+  check(bytes: Uint8Array, inFlight: number): QuotaVerdict {
     const { command, requestId, principal } = decodeCommand(bytes);
     if (command.kind === 'bulk') return this.checkBulk(bytes, command, principal, inFlight);
     const growth = this.machine().growthOf(command);
@@ -90,7 +90,7 @@ export class QuotaGate {
    * Checks a bulk command against the quota. Operations that do not fit are replaced by their errors instead of being
    * dropped, because each is numbered in its client's stream.
    */
-  private checkBulk(bytes: Uint8Array, command: BulkCommand, principal = ANONYMOUS, inFlight: number): Verdict {
+  private checkBulk(bytes: Uint8Array, command: BulkCommand, principal = ANONYMOUS, inFlight: number): QuotaVerdict {
     const machine = this.machine();
     // The rejection becomes replicated state, so it may only use error reasons that all members support.
     const reason = machine.level >= since.noSpace ? 'NO_SPACE' : 'OVERLOADED';
@@ -111,7 +111,7 @@ export class QuotaGate {
     return this.admit(encodeCommand({ ...command, operations }, '', principal), added, inFlight);
   }
 
-  private admit(bytes: Uint8Array, growth: number, inFlight: number): Verdict {
+  private admit(bytes: Uint8Array, growth: number, inFlight: number): QuotaVerdict {
     const mustWait = growth > 0 && inFlight > 0 && inFlight + growth > this.quota.window;
     return mustWait ? { kind: 'wait' } : { kind: 'admit', bytes, growth };
   }

@@ -1,6 +1,6 @@
 import type { QuorateError } from '../../base/errors.js';
 import type { Principal } from '../../base/ids.js';
-import type { OutcomeCallback, Replica, Waiting } from '../types.js';
+import type { OutcomeCallback, Replica, RequestHandle } from '../types.js';
 
 export type RetryLookup = Pick<Replica, 'machine' | 'readBarrier'>;
 
@@ -15,14 +15,14 @@ export function rejectUnlessRetry(
   requestId: string,
   deadlineMs: number,
   done: OutcomeCallback,
-  resubmit: () => Waiting,
+  resubmit: () => RequestHandle,
   principal?: Principal,
-): Waiting {
+): RequestHandle {
   if (requestId === '') {
     done(rejection, undefined);
     return { cancel() {} };
   }
-  let resubmitted: Waiting | undefined;
+  let resubmitted: RequestHandle | undefined;
   const barrier = replica.readBarrier(deadlineMs, (error) => {
     if (!error && replica.machine.hasCachedOutcome(requestId, principal)) resubmitted = resubmit();
     else done(error ?? rejection, undefined);

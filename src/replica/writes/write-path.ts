@@ -11,15 +11,15 @@ import type { Consensus } from '../consensus.js';
 import { stoppingError } from '../errors.js';
 import type { Loop } from '../loop.js';
 import type { SlowAccepts } from '../monitor/slow-accepts.js';
-import type { Stages } from '../monitor/stages.js';
+import type { WriteStages } from '../monitor/stages.js';
 import { electionMsOf, type ReplicaOptions } from '../options.js';
 import type { Persister } from '../persister.js';
 import type { ForwardMessage } from '../transport/transport.js';
-import type { OutcomeCallback, Waiting } from '../types.js';
+import type { OutcomeCallback, RequestHandle } from '../types.js';
 import type { CommandQueue, PendingWrite } from './command-queue.js';
 import type { Leadership } from './leadership.js';
 import { PendingWrites } from './pending-writes.js';
-import { maxGrowthOf, type QuotaGate, type Rejection } from './quota-gate.js';
+import { maxGrowthOf, type QuotaGate, type QuotaRejection } from './quota-gate.js';
 import { type RetryLookup, rejectUnlessRetry } from './quota-rejection.js';
 
 interface Dependencies {
@@ -27,7 +27,7 @@ interface Dependencies {
   readonly consensus: Pick<Consensus, 'raft' | 'status'>;
   readonly leadership: Pick<Leadership, 'add' | 'propose'>;
   readonly persister: Pick<Persister, 'busy'>;
-  readonly stages: Pick<Stages, 'queue'>;
+  readonly stages: Pick<WriteStages, 'queue'>;
   readonly slowAccepts: Pick<SlowAccepts, 'onCommand'>;
   readonly gate: QuotaGate;
   readonly callbacks: Boundary;
@@ -89,7 +89,7 @@ export class WritePath {
     queue?: CommandQueue,
     principal = ANONYMOUS,
     fingerprint = 0,
-  ): Waiting {
+  ): RequestHandle {
     this.deps.slowAccepts.onCommand(command);
     const machine = this.deps.machine();
     const { level } = machine;
@@ -98,7 +98,7 @@ export class WritePath {
     return this.enqueue(bytes, deadlineMs, done, queue, maxGrowthOf(machine, command.kind, bytes));
   }
 
-  submitPacked(command: Uint8Array, deadlineMs: number, done: OutcomeCallback, queue?: CommandQueue): Waiting {
+  submitPacked(command: Uint8Array, deadlineMs: number, done: OutcomeCallback, queue?: CommandQueue): RequestHandle {
     return this.enqueue(command, deadlineMs, done, queue, maxGrowthOf(this.deps.machine(), 'bulk', command));
   }
 
@@ -108,7 +108,7 @@ export class WritePath {
     done: OutcomeCallback,
     queue: CommandQueue | undefined,
     maxGrowth: number,
-  ): Waiting {
+  ): RequestHandle {
     const { loop, callbacks } = this.deps;
     const waiting = this.pending.add(command, deadlineMs, callbacks.wrap('a write', done), queue, maxGrowth);
     if (loop.stopped) this.failAll(stoppingError());
@@ -116,11 +116,11 @@ export class WritePath {
     return waiting;
   }
 
-  private onRejected(write: PendingWrite, { error, requestId, principal }: Rejection): void {
+  private onRejected(write: PendingWrite, { error, requestId, principal }: QuotaRejection): void {
     const { bytes, deadline } = write;
     // `write.done` is read at call time, because the caller may cancel in the meantime.
     const done: OutcomeCallback = (...result) => write.done?.(...result);
-    const repeat = (): Waiting => this.enqueue(bytes, deadline, done, undefined, 0);
+    const repeat = (): RequestHandle => this.enqueue(bytes, deadline, done, undefined, 0);
     rejectUnlessRetry(this.retries, error, requestId, deadline, done, repeat, principal);
   }
 

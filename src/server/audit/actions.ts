@@ -26,7 +26,7 @@ import type { ConfigChange } from '../../core/model/publication.js';
 import type { Release } from '../../core/model/releases/release.js';
 import { conditionText } from '../../core/model/rule.js';
 import type { ZnodeOperation } from '../../core/model/znode.js';
-import type { MemberChange, MemberInfo } from '../../replica/types.js';
+import type { MemberChangeRequest, MemberInfo } from '../../replica/types.js';
 import type { Action } from './entry.js';
 
 interface Releases {
@@ -164,7 +164,7 @@ export function actionOfNeedText(need: string): Action {
   return { action, name };
 }
 
-export function actionOfMemberChange(change: MemberChange, members: readonly MemberInfo[]): Action {
+export function actionOfMemberChange(change: MemberChangeRequest, members: readonly MemberInfo[]): Action {
   if (change.kind === 'add') {
     const instead = change.replaces === undefined ? '' : ` in place of ${memberName(change.replaces, members)}`;
     return on('member add', change.name || change.peerAddress, change.peerAddress + instead);

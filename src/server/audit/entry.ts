@@ -1,9 +1,9 @@
 /** The fields of an audit entry and their serialization as ASCII-only JSON, built from precomputed fragments. */
 
 import type { Reason } from '../../base/errors.js';
-import type { Subject } from '../../core/model/users.js';
+import type { JwtSubject } from '../../core/model/users.js';
 
-export interface Who extends Subject {
+export interface Who extends JwtSubject {
   readonly user?: string | undefined;
   /** How the caller authenticated. `invalid`: the credentials were rejected. `local`: over the host's local socket. */
   readonly via:

@@ -5,7 +5,7 @@ import { since } from '../../base/levels.js';
 import { limits } from '../../base/limits.js';
 import type { Log } from '../../base/log.js';
 import { syncDirectory } from '../../base/system/sync-directory.js';
-import { isAfter } from '../../core/machine/commands/audit-heads.js';
+import { advancesHead } from '../../core/machine/commands/audit-heads.js';
 import { asError } from '../../core/machine/failure.js';
 import { type AuditHead, emptyHead } from '../../core/model/audit-head.js';
 import type { OutcomeCallback, Replica } from '../../replica/types.js';
@@ -79,7 +79,7 @@ export class Heads {
       const { committed } = this;
       const moved = [...this.recovered, ...this.writer.synced.values()].filter((head) => {
         const before = committed.get(head.file);
-        return head.file >= oldest && (!before || isAfter(head, before));
+        return head.file >= oldest && (!before || advancesHead(head, before));
       });
       const [first = oldest] = committed.keys();
       if (moved.length > 0 || first < oldest) await this.submit(moved, oldest);

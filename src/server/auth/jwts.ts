@@ -7,14 +7,14 @@ import { RecentMap } from '../../base/collections/recent-map.js';
 import { QuorateError } from '../../base/errors.js';
 import { limits } from '../../base/limits.js';
 import { wallNow } from '../../base/wall-clock.js';
-import type { Trust } from '../../core/machine/auth/table.js';
+import type { JwtTrust } from '../../core/machine/auth/table.js';
 import { type Issuer, keysOf, type PublicKey } from '../../core/model/issuer.js';
 import type { Session } from './sessions.js';
 import { ExpiredRuleError, expiredJwt, invalidJwt, isSameKey, issuersFor, unknownKey, Workload } from './workload.js';
 
 export interface KnownIssuers {
   /** Returns the issuers and rules in this member's local state. */
-  trust(): Trust;
+  trust(): JwtTrust;
   /** Resolves once this member has applied all previously acknowledged writes, or after a timeout. */
   catchUp(): Promise<void>;
   /** Resolves once the issuer's keys are up to date, or sooner if it is slow or was asked recently. */

@@ -4,18 +4,18 @@ import { QuorateError } from '../../base/errors.js';
 import type { Principal } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
 import { wallNow } from '../../base/wall-clock.js';
-import type { Trust } from '../../core/machine/auth/table.js';
+import type { JwtTrust } from '../../core/machine/auth/table.js';
 import { type Claims, claimAt } from '../../core/model/claims.js';
 import {
   acceptsAudience,
   acceptsLifetime,
+  describeUrlMismatch,
   type Issuer,
   keysOf,
-  nearMiss,
   type PublicKey,
 } from '../../core/model/issuer.js';
 import { decidingRule, unmetCondition } from '../../core/model/rule.js';
-import type { Subject, Token } from '../../core/model/users.js';
+import type { JwtSubject, Token } from '../../core/model/users.js';
 
 export function invalidJwt(problem: string): QuorateError {
   return new QuorateError('INVALID_TOKEN', `the JWT ${problem}`);
@@ -51,8 +51,8 @@ const workloadClaims = { '/kubernetes.io/pod/name': 'pod', run_id: 'run', job_id
 export class Workload {
   /** The end of the JWT's validity, including the allowance for clock skew. */
   readonly untilMs: number;
-  readonly subject: Subject;
-  private match: { readonly trust: Trust; readonly result: Token | QuorateError } | undefined;
+  readonly subject: JwtSubject;
+  private match: { readonly trust: JwtTrust; readonly result: Token | QuorateError } | undefined;
 
   constructor(
     readonly claims: Claims,
@@ -66,7 +66,7 @@ export class Workload {
     this.subject = { sub: textOf(claims.sub), workload };
   }
 
-  ruleIn(trust: Trust): Token | QuorateError {
+  ruleIn(trust: JwtTrust): Token | QuorateError {
     const { match } = this;
     if (match?.trust === trust) return match.result;
     const result = this.findRule(trust);
@@ -75,12 +75,12 @@ export class Workload {
   }
 
   /** Whether the JWT still acts as this rule. */
-  isBoundTo(principal: Principal, trust: Trust): boolean {
+  isBoundTo(principal: Principal, trust: JwtTrust): boolean {
     const rule = this.ruleIn(trust);
     return 'id' in rule && rule.id === principal;
   }
 
-  private findRule(trust: Trust): Token | QuorateError {
+  private findRule(trust: JwtTrust): Token | QuorateError {
     const candidates = issuersFor(this.claims, trust);
     if (candidates instanceof QuorateError) return candidates;
     // Many Kubernetes clusters have the same URL, so only the key tells them apart.
@@ -97,10 +97,10 @@ export class Workload {
 }
 
 /** Returns the issuers that accept these claims, or why there is none. The signature is not considered. */
-export function issuersFor(claims: Claims, trust: Trust): readonly Issuer[] | QuorateError {
+export function issuersFor(claims: Claims, trust: JwtTrust): readonly Issuer[] | QuorateError {
   const named = trust.issuers.filter(({ url }) => url === claims.iss);
   if (named.length === 0) {
-    const [hint] = trust.issuers.flatMap(({ url }) => nearMiss(url, claims.iss) ?? []);
+    const [hint] = trust.issuers.flatMap(({ url }) => describeUrlMismatch(url, claims.iss) ?? []);
     return hint ? invalidJwt(`${untrusted}: ${hint}`) : unknownIssuer;
   }
   const addressed = named.filter((issuer) => acceptsAudience(issuer, claims));

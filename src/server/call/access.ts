@@ -4,7 +4,7 @@ import type { StateMachine } from '../../core/machine/state-machine.js';
 import type { RequiredPermission } from '../../core/model/grant.js';
 import type { Permissions } from '../../core/model/permissions.js';
 import type { Metadata, ServerCall } from '../../net/grpc/call.js';
-import type { MemberChange, OutcomeCallback, Replica, Waiting } from '../../replica/types.js';
+import type { MemberChangeRequest, OutcomeCallback, Replica, RequestHandle } from '../../replica/types.js';
 import type { Watcher, WatchHub } from '../../replica/watch/types.js';
 import type { CommandQueue } from '../../replica/writes/command-queue.js';
 import { actionOfMemberChange, memberName } from '../audit/actions.js';
@@ -204,12 +204,12 @@ export abstract class Access implements Suspendable {
   }
 
   /** Authorizes a command and replicates it in the caller's name, with an audit entry (see Caller.replicate). */
-  replicate(command: Command, requestId: string, deadlineMs: number, done: OutcomeCallback): Waiting {
+  replicate(command: Command, requestId: string, deadlineMs: number, done: OutcomeCallback): RequestHandle {
     return this.caller.replicate(command, requestId, deadlineMs, done, this.queue);
   }
 
   /** Changes the cluster's membership and audits the outcome (see Replica.changeMembership). */
-  changeMembership(change: MemberChange): Promise<MemberId> {
+  changeMembership(change: MemberChangeRequest): Promise<MemberId> {
     const what = actionOfMemberChange(change, this.replica.members);
     const user = this.machine.auth.holderOf(this.caller.principal)?.user.name;
     const changed = this.calls.replica.changeMembership({ ...change, user }, this.waitUntil, () => this.over);
@@ -240,7 +240,7 @@ export abstract class Access implements Suspendable {
   }
 
   /** Calls back once this member's state is fresh enough for a linearizable read (see Replica.readBarrier). */
-  readBarrier(...[deadlineMs, done]: Parameters<Replica['readBarrier']>): Waiting {
+  readBarrier(...[deadlineMs, done]: Parameters<Replica['readBarrier']>): RequestHandle {
     return this.calls.replica.readBarrier(deadlineMs, done);
   }
 

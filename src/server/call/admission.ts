@@ -9,7 +9,7 @@ import { TimeSlice } from '../../base/async/time-slice.js';
 import { FairShare } from '../../base/collections/fair-share.js';
 import { ANONYMOUS } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
-import type { Waiting } from '../../replica/types.js';
+import type { RequestHandle } from '../../replica/types.js';
 
 /** After this many consecutive turns with a new connection, more are probably waiting in the listen backlog. */
 const stormTurns = 8;
@@ -34,7 +34,7 @@ export class Admission {
   }
 
   /** Calls `start`, which must not throw, immediately if this turn has room for it. Users take turns otherwise. */
-  add(start: () => void, user = ANONYMOUS): Waiting | undefined {
+  add(start: () => void, user = ANONYMOUS): RequestHandle | undefined {
     this.schedule();
     if (this.waiting.size === 0) {
       if (this.startedInTurn < limits.watchStartsPerTurn && this.acceptingTurns < stormTurns) {

@@ -1,6 +1,6 @@
 import type { Command } from '../../core/machine/commands/all.js';
 import type { Outcome } from '../../core/machine/types.js';
-import type { OutcomeCallback, Waiting } from '../../replica/types.js';
+import type { OutcomeCallback, RequestHandle } from '../../replica/types.js';
 
 export interface WriteListener {
   onWritten(command: Command | Uint8Array, outcome: Outcome, wasOn: boolean): void;
@@ -12,8 +12,8 @@ export interface WriteListener {
 }
 
 /** A command in flight. Its outcome is audited before the caller is notified, even if the caller has disconnected. */
-export class AuditedWrite implements Waiting {
-  private waiting: Waiting | undefined;
+export class AuditedWrite implements RequestHandle {
+  private waiting: RequestHandle | undefined;
   private isOpen = true;
 
   /** @param wasOn whether auditing was enabled when the command was submitted */
@@ -32,7 +32,7 @@ export class AuditedWrite implements Waiting {
     this.done(error, outcome);
   };
 
-  submitted(waiting: Waiting): Waiting {
+  submitted(waiting: RequestHandle): RequestHandle {
     this.waiting = waiting;
     return this;
   }

@@ -3,14 +3,14 @@
 import { isDenial, isProvisional, QuorateError, type Reason } from '../../base/errors.js';
 import { ANONYMOUS, type LeaseId, type Principal } from '../../base/ids.js';
 import { wallNow } from '../../base/wall-clock.js';
-import type { Holder } from '../../core/machine/auth/table.js';
+import type { CredentialHolder } from '../../core/machine/auth/table.js';
 import type { Command, SingleCommand } from '../../core/machine/commands/all.js';
 import type { BulkCommand } from '../../core/machine/commands/bulk.js';
 import { NOT_ALLOWED } from '../../core/machine/commands/lease-keep-alive.js';
 import type { ZnodeWriteCommand } from '../../core/machine/commands/znode-write.js';
 import type { BulkResult, Outcome, ZnodeOutcome } from '../../core/machine/types.js';
 import type { RequiredPermission } from '../../core/model/grant.js';
-import type { Subject } from '../../core/model/users.js';
+import type { JwtSubject } from '../../core/model/users.js';
 import { ZnodeCode } from '../../core/model/znode.js';
 import { decodeCommand } from '../../replica/codec/command-codec.js';
 import type { OutcomeCallback } from '../../replica/types.js';
@@ -29,7 +29,7 @@ export type EndedToken = Pick<Who, 'user' | 'token' | 'revoked'>;
 /** Caches the Actor of each connection's most recent caller, by request path. */
 const actors = new WeakMap<
   Origin,
-  { readonly principal: Principal; readonly subject: Subject | undefined; readonly byPath: Map<string, Actor> }
+  { readonly principal: Principal; readonly subject: JwtSubject | undefined; readonly byPath: Map<string, Actor> }
 >();
 
 export class CallAudit implements WriteListener {
@@ -44,10 +44,10 @@ export class CallAudit implements WriteListener {
     private readonly calls: Calls,
     origin: Origin,
     private readonly principal: Principal,
-    holder: Holder | undefined,
+    holder: CredentialHolder | undefined,
     path: string,
     isSigned = false,
-    subject?: Subject,
+    subject?: JwtSubject,
     private readonly ended?: EndedToken,
   ) {
     if (ended) {
@@ -247,7 +247,12 @@ function placeOf({ address }: Origin, path: string): Pick<Who, 'from' | 'protoco
   return { from: address, protocol: protocolOf(path), call: path };
 }
 
-function identityOf(holder: Holder | undefined, principal: Principal, isSigned: boolean, subject?: Subject): Who {
+function identityOf(
+  holder: CredentialHolder | undefined,
+  principal: Principal,
+  isSigned: boolean,
+  subject?: JwtSubject,
+): Who {
   if (!holder) return { via: principal === ANONYMOUS ? 'anonymous' : 'invalid' };
   const { user, token } = holder;
   if (principal === user.sasl?.id) return { user: user.name, via: 'sasl' };

@@ -11,7 +11,7 @@ import type { StateMachine } from '../../core/machine/state-machine.js';
 import type { Outcome, Result } from '../../core/machine/types.js';
 import type { RequiredPermission } from '../../core/model/grant.js';
 import type { CloseListener } from '../../net/grpc/call.js';
-import type { OutcomeCallback, Waiting } from '../../replica/types.js';
+import type { OutcomeCallback, RequestHandle } from '../../replica/types.js';
 import type { CommandQueue } from '../../replica/writes/command-queue.js';
 import { type LeaseCommands, leaseCommands } from '../registry/txn-fallback.js';
 import { Access } from './access.js';
@@ -43,7 +43,7 @@ export abstract class Call<Res> extends Access implements OpenCall, CloseListene
   onEnd: ((isAbandoned: boolean) => void) | undefined;
   callIndex = 0;
   private finished = false;
-  private waiting: Waiting | undefined;
+  private waiting: RequestHandle | undefined;
   private isRetained = false;
   private hasWritten = false;
   private responseReservation: Reservation | undefined;
@@ -215,7 +215,7 @@ export abstract class Call<Res> extends Access implements OpenCall, CloseListene
   }
 
   /** Registers the operation that the request is waiting for, so that it is canceled if the client disconnects. */
-  wait(waiting: Waiting): void {
+  wait(waiting: RequestHandle): void {
     if (this.finished) return;
     if (!this.waiting) {
       this.calls.open.add(this);
@@ -375,7 +375,7 @@ export abstract class Call<Res> extends Access implements OpenCall, CloseListene
 }
 
 /** Placeholder for an open request that has nothing to cancel. */
-const nothingToCancel: Waiting = { cancel() {} };
+const nothingToCancel: RequestHandle = { cancel() {} };
 
 export function resultOf<Kind extends ResultKind>({ result }: Outcome, kind: Kind): ResultOf<Kind> {
   if (!isKind(result, kind)) throw new AssertionFailure(`expected a ${kind} result, not ${result.kind}`);

@@ -6,7 +6,7 @@ import { since } from '../../base/levels.js';
 import { wallNow } from '../../base/wall-clock.js';
 import type { LoginSession } from '../../core/machine/auth/ended-sessions.js';
 import { denied, invalidToken } from '../../core/machine/auth/errors.js';
-import type { AuthTable, Holder } from '../../core/machine/auth/table.js';
+import type { AuthTable, CredentialHolder } from '../../core/machine/auth/table.js';
 import type { Command, SingleCommand } from '../../core/machine/commands/all.js';
 import { asError } from '../../core/machine/failure.js';
 import type { StateMachine } from '../../core/machine/state-machine.js';
@@ -15,7 +15,7 @@ import { need, type RequiredPermission } from '../../core/model/grant.js';
 import { grantText } from '../../core/model/grant-text.js';
 import { Permissions } from '../../core/model/permissions.js';
 import type { Metadata } from '../../net/grpc/call.js';
-import type { OutcomeCallback, Waiting } from '../../replica/types.js';
+import type { OutcomeCallback, RequestHandle } from '../../replica/types.js';
 import type { CommandQueue } from '../../replica/writes/command-queue.js';
 import { rejectUnlessRetry } from '../../replica/writes/quota-rejection.js';
 import { changeHeader } from '../../wire/change-header.js';
@@ -91,7 +91,7 @@ export class Caller {
   /**
    * The caller's user and token, captured at the start because they may be deleted before the audit entry is written.
    */
-  private holder: Holder | undefined;
+  private holder: CredentialHolder | undefined;
   /** Set if the caller presented a token, or a JWT for a rule, that has expired or was revoked. */
   private endedToken: EndedToken | undefined;
   private audited: CallAudit | undefined;
@@ -394,7 +394,7 @@ export class Caller {
     deadlineMs: number,
     done: OutcomeCallback,
     queue: CommandQueue,
-  ): Waiting {
+  ): RequestHandle {
     this.checkCommand(command, requestId);
     const rejection = this.usage.chargeWrite(command);
     if (!rejection && !this.usage.wasRejected)
@@ -413,7 +413,7 @@ export class Caller {
     deadlineMs: number,
     done: OutcomeCallback,
     queue: CommandQueue,
-  ): Waiting {
+  ): RequestHandle {
     const write = this.auditOfWrite(enablesAuthentication(command))?.follow(command, done);
     const onOutcome = write?.onOutcome ?? done;
     const { principal } = this;

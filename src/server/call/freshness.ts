@@ -4,7 +4,7 @@
  */
 import type { QuorateError } from '../../base/errors.js';
 import { limits } from '../../base/limits.js';
-import type { Replica, Waiting } from '../../replica/types.js';
+import type { Replica, RequestHandle } from '../../replica/types.js';
 
 export interface FreshnessOptions {
   readonly electionMs: number;
@@ -37,7 +37,7 @@ export class Freshness {
   private hasBeenFresh = false;
   private hasLostContact = false;
   private isReported = false;
-  private confirmation: Waiting | undefined;
+  private confirmation: RequestHandle | undefined;
   private readonly redirectedAt = new Map<string, number>();
 
   constructor(
@@ -105,8 +105,8 @@ export class Freshness {
   }
 
   /** Like Replica.readBarrier, but also succeeds as soon as this member is cut off. */
-  barrier(deadlineMs: number, done: (error: QuorateError | undefined) => void): Waiting {
-    let barrier: Waiting | undefined;
+  barrier(deadlineMs: number, done: (error: QuorateError | undefined) => void): RequestHandle {
+    let barrier: RequestHandle | undefined;
     const cancel = (): void => {
       this.cutOffListeners.delete(fallBack);
       barrier?.cancel();

@@ -8,7 +8,7 @@ import { QuorateError } from '../../base/errors.js';
 import type { Boundary } from '../../base/faults.js';
 import type { Key, Revision } from '../../base/ids.js';
 import type { Log } from '../../base/log.js';
-import { current } from '../../core/machine/kv/range-query.js';
+import { currentVersion } from '../../core/machine/kv/range-query.js';
 import type { KeyVersion } from '../../core/model/key-version.js';
 import type { Alarms } from '../../replica/monitor/alarms.js';
 import { type InTurns, keysBelow, walkKeys } from '../paging/walk.js';
@@ -126,7 +126,7 @@ export class RecordScan {
   private checkAll(keys: Key[]): Promise<void> {
     return new Promise((resolve, reject) =>
       this.inTurns(reject).inTurns((machine) => {
-        for (const key of keys.splice(-recordsPerStep)) this.check(key, current(machine, key));
+        for (const key of keys.splice(-recordsPerStep)) this.check(key, currentVersion(machine, key));
         if (keys.length === 0) resolve();
         return keys.length === 0;
       }),

@@ -23,7 +23,7 @@ import { prefixRange } from '../../base/ranges.js';
 import { levelOfCommand } from '../../core/machine/commands/all.js';
 import { maxRecordsAt } from '../../core/machine/commands/txn-validation.js';
 import { asError } from '../../core/machine/failure.js';
-import { current, rangeQuery } from '../../core/machine/kv/range-query.js';
+import { currentVersion, rangeQuery } from '../../core/machine/kv/range-query.js';
 import { withNodeFault } from '../../core/machine/registry/reported-health.js';
 import type { StateMachine } from '../../core/machine/state-machine.js';
 import type { Compare, InstanceWrite, NodeFault, Operation, TxnCommand } from '../../core/machine/types.js';
@@ -78,7 +78,7 @@ export class RecordTxn {
     const instance = this.instances.get(key);
     const written = instance ? this.asOperation(instance) : this.writes.get(key);
     if (written?.kind === 'deleteRange') return undefined;
-    const found = current(this.machine, key);
+    const found = currentVersion(this.machine, key);
     this.expect({ key, end: undefined }, 'equal', found?.modRevision ?? 0);
     if (written?.kind !== 'put') return found;
     const { value, lease } = written;

@@ -4,7 +4,7 @@
  */
 import type { BufferBudget } from '../../base/collections/buffer-budget.js';
 import { FairShare, type OwnerPath } from '../../base/collections/fair-share.js';
-import type { Waiting } from '../../replica/types.js';
+import type { RequestHandle } from '../../replica/types.js';
 
 /** Shares of the budget. Above the first, a stream should queue only one small message at a time. */
 const tightShare = 0.25;
@@ -36,7 +36,7 @@ export class StreamRoom {
   }
 
   /** Calls `step`, which must not throw, when it may send one message. */
-  wait(hasStarted: boolean, owner: OwnerPath, step: () => void): Waiting {
+  wait(hasStarted: boolean, owner: OwnerPath, step: () => void): RequestHandle {
     const queue = this.queueOf(hasStarted);
     queue.push(owner, step);
     this.timer ??= setInterval(() => this.poll(), pollMs).unref();

@@ -9,7 +9,7 @@ import { asError } from '../../core/machine/failure.js';
 import type { CloseListener, ServerCall } from '../../net/grpc/call.js';
 import { withPrincipal } from '../../replica/codec/principal-codec.js';
 import { catchingUpError } from '../../replica/membership/recovery-watch.js';
-import type { OutcomeCallback, Waiting } from '../../replica/types.js';
+import type { OutcomeCallback, RequestHandle } from '../../replica/types.js';
 import type { CommandQueue } from '../../replica/writes/command-queue.js';
 import type { Snapshot } from '../../storage/store.js';
 import { Access } from './access.js';
@@ -120,7 +120,7 @@ export class StreamingCall extends Access implements MessageStream, Input, OpenC
   }
 
   /** Runs the costly first step of a watch when the member has room for it. An exception ends the stream. */
-  whenAdmitted(step: () => void): Waiting | undefined {
+  whenAdmitted(step: () => void): RequestHandle | undefined {
     return this.calls.admission.add(() => this.attempt(step), this.caller.userId);
   }
 
@@ -193,7 +193,7 @@ export class StreamingCall extends Access implements MessageStream, Input, OpenC
   }
 
   /** Runs `step` when the budget for stream messages has room for one more. An exception ends the stream. */
-  whenRoom(hasStarted: boolean, step: () => void): Waiting {
+  whenRoom(hasStarted: boolean, step: () => void): RequestHandle {
     const owner = [this.caller.userId ?? ANONYMOUS, this.caller.origin.address];
     return this.calls.budgets.streamRoom.wait(hasStarted, owner, () => this.attempt(step));
   }
@@ -233,7 +233,7 @@ export class StreamingCall extends Access implements MessageStream, Input, OpenC
    * Replicates an encoded bulk packet in the caller's name, and audits it (see Replica.submitPacked). A stream that is
    * near its user's write rate is slowed down.
    */
-  replicatePacked(packet: Uint8Array, deadlineMs: number, done: OutcomeCallback): Waiting {
+  replicatePacked(packet: Uint8Array, deadlineMs: number, done: OutcomeCallback): RequestHandle {
     const { packet: command, pauseMs } = this.caller.usage.chargePacket(packet, this.machine.level);
     if (pauseMs > 0) this.after(sleep(pauseMs, undefined, { ref: false }), () => {});
     const write = this.caller.auditOfWrite()?.follow(command, done);

@@ -2,9 +2,9 @@
 
 import type { Key } from '../../base/ids.js';
 import { since } from '../../base/levels.js';
-import { notCovered } from '../../core/machine/changes/declarations.js';
+import { timelineOmissions } from '../../core/machine/changes/declarations.js';
 import { groupIdOf } from '../../core/machine/changes/related-entries.js';
-import { current } from '../../core/machine/kv/range-query.js';
+import { currentVersion } from '../../core/machine/kv/range-query.js';
 import { type ChangeEntry, keysOfEntry } from '../../core/model/change-entry.js';
 import { NACOS_SERVICE_ROOT, SERVICE_ROOT } from '../../core/model/registry-keys.js';
 import type { Replica } from '../../replica/types.js';
@@ -93,7 +93,7 @@ export class ChangeReader {
       nextBeforeId: more ? lastId : undefined,
       silent: relations?.silent ?? [],
       unknownService: service !== '' && !isInUse && !this.isKnown(filter),
-      notCovered: level < since.fullTimeline ? [...notCovered, notCoveredYet] : notCovered,
+      notCovered: level < since.fullTimeline ? [...timelineOmissions, notCoveredYet] : timelineOmissions,
     };
   }
 
@@ -102,7 +102,9 @@ export class ChangeReader {
     return (
       machine.service(namespace, service) !== undefined ||
       machine.changeLog.pointsOf(namespace, service).length > 0 ||
-      [SERVICE_ROOT, NACOS_SERVICE_ROOT].some((root) => current(machine, `${root}${namespace}/${service}` as Key))
+      [SERVICE_ROOT, NACOS_SERVICE_ROOT].some((root) =>
+        currentVersion(machine, `${root}${namespace}/${service}` as Key),
+      )
     );
   }
 

@@ -1,6 +1,6 @@
 /** Ranks the degraded services. Its cost does not grow with the number of services that have come and gone. */
 import type { ChangeLogView } from '../../core/machine/changes/change-log.js';
-import type { Cause } from '../../core/machine/changes/falls.js';
+import type { FallCause } from '../../core/machine/changes/falls.js';
 import type { UsablePoint } from '../../core/model/change-entry.js';
 import { need } from '../../core/model/grant.js';
 import type { Degradation } from '../../wire/proto/plain-change.js';
@@ -25,7 +25,7 @@ interface Rank {
 const tiers = {
   listed: { failure: 0, unknown: 0, planned: 2 },
   gone: { failure: 0, unknown: 1, planned: 3 },
-} satisfies Record<string, Record<Cause, number>>;
+} satisfies Record<string, Record<FallCause, number>>;
 
 /** Returns the worst first. Empty fields of the filter match everything. */
 export async function worstServices(log: ChangeLogView, viewer: Viewer, filter: ServiceName): Promise<Degraded[]> {
@@ -51,7 +51,7 @@ export async function worstServices(log: ChangeLogView, viewer: Viewer, filter: 
     worst.splice(worst.findLastIndex((other) => compare(other, found) <= 0) + 1, 0, found);
     if (worst.length > maxServices) worst.pop();
   };
-  const mayRank = (atMs: number, isImpaired: boolean, goneBy: Cause | undefined): boolean => {
+  const mayRank = (atMs: number, isImpaired: boolean, goneBy: FallCause | undefined): boolean => {
     if (!isImpaired && isSettled(atMs, nowMs)) return false;
     const last = worst[maxServices - 1];
     // A decline started no later than its newest point.

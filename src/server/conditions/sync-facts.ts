@@ -3,7 +3,7 @@ import type { SyncFacts } from '../../base/conditions/regions.js';
 import { isRemote, regionOriginKind, syncNamespace } from '../../base/registry/origin.js';
 import { remoteUseOf } from '../../base/registry/remote-use.js';
 import { activeOf, liveReplicas, replicaHealthOf } from '../../base/registry/replicas.js';
-import { current } from '../../core/machine/kv/range-query.js';
+import { currentVersion } from '../../core/machine/kv/range-query.js';
 import type { StateMachine } from '../../core/machine/state-machine.js';
 import { covers } from '../../core/model/evacuation.js';
 import { need } from '../../core/model/grant.js';
@@ -63,6 +63,6 @@ function mayReadSome(permissions: Permissions, text: string): boolean {
 }
 
 function healthOf(machine: StateMachine, replica: InstanceRow | undefined) {
-  const stored = replica && current(machine, instanceKey(replica.namespace, replica.service, replica.id));
+  const stored = replica && currentVersion(machine, instanceKey(replica.namespace, replica.service, replica.id));
   return replicaHealthOf(stored ? readInstance(stored).metadata : {});
 }

@@ -6,7 +6,7 @@ import { type ConfigVersion, configKey, type DocumentName, fullName } from '../.
 import { type Consumer, consumerName } from '../../core/model/consumer.js';
 import type { Replica } from '../../replica/types.js';
 import { hasAcknowledgedRevision } from '../../replica/watch/subscribers.js';
-import { type Documents, isDocumentSubscription, type Subscription } from '../../replica/watch/subscriptions.js';
+import { isDocumentSubscription, type Subscription, type WatchedDocuments } from '../../replica/watch/subscriptions.js';
 import type { ConsumerState, Uptake } from '../../wire/proto/gen/quorate.js';
 import { choose } from '../releases/served-version.js';
 
@@ -17,7 +17,7 @@ export interface AdoptionQuery {
 }
 
 export interface WatchState extends ConsumerState {
-  readonly subscription: Subscription<Documents>;
+  readonly subscription: Subscription<WatchedDocuments>;
   /** The revision that the client has applied. */
   readonly revision: number;
 }
@@ -39,7 +39,7 @@ export function watchStates({ machine, subscribers, memberName }: Host, query: A
   const names = new Set(documents.map(fullName));
   const [only] = documents.length === 1 ? documents : [];
   const versionAt = only && versionFinder(machine, only);
-  const stateOf = (subscription: Subscription<Documents>): WatchState => {
+  const stateOf = (subscription: Subscription<WatchedDocuments>): WatchState => {
     const { namespace, consumer, reports } = subscription.subject;
     const { position } = subscription;
     const revision = Math.min(reports?.revision ?? position.lastChange, position.lastChange);

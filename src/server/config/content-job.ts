@@ -4,7 +4,7 @@ import { QuorateError } from '../../base/errors.js';
 import { ANONYMOUS } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
 import type { JobDocument, JobInput, JobKind, JobOutput, JobSchema } from '../../content/jobs.js';
-import { current } from '../../core/machine/kv/range-query.js';
+import { currentVersion } from '../../core/machine/kv/range-query.js';
 import { type DocumentName, fullName } from '../../core/model/config-keys.js';
 import { schemaKey } from '../../core/model/config-schema.js';
 import { need } from '../../core/model/grant.js';
@@ -61,7 +61,7 @@ export class ContentJob {
     const known = this.schemas.get(name);
     if (known) return known;
     const { value } = present(
-      current(this.call.machine, schemaKey(namespace, pattern)),
+      currentVersion(this.call.machine, schemaKey(namespace, pattern)),
       'every schema has a stored record',
     );
     this.count(value.length);

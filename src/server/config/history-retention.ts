@@ -6,7 +6,7 @@ import { MEMBER } from '../../base/ids.js';
 import { since } from '../../base/levels.js';
 import { limits } from '../../base/limits.js';
 import type { Log } from '../../base/log.js';
-import { heldBy } from '../../core/machine/gate.js';
+import { freezeError } from '../../core/machine/gate.js';
 import type { DocumentName } from '../../core/model/config-keys.js';
 import type { Replica } from '../../replica/types.js';
 import { actionsOf } from '../audit/actions.js';
@@ -63,7 +63,7 @@ export class HistoryRetention {
     const nowMs = await majorityTime(replica, queryClocks);
     if (nowMs === undefined) return false;
     try {
-      const selects = (name: DocumentName) => !heldBy({ rules: replica.machine.rules, wallMs: nowMs }, [name]);
+      const selects = (name: DocumentName) => !freezeError({ rules: replica.machine.rules, wallMs: nowMs }, [name]);
       const request = { selects, deletedByMs: nowMs - retentionMs, dryRun: false };
       const { documents, versions, more } = await purge(this.host(), request);
       if (documents > 0) log.info({ documents, versions }, 'purged the history of deleted documents');

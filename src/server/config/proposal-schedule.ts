@@ -9,7 +9,7 @@ import { MEMBER } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
 import type { Log } from '../../base/log.js';
 import type { ProposalMoveCommand } from '../../core/machine/commands/proposal-move.js';
-import { heldBy } from '../../core/machine/gate.js';
+import { freezeError } from '../../core/machine/gate.js';
 import type { Outcome } from '../../core/machine/types.js';
 import { fullName } from '../../core/model/config-keys.js';
 import { displayText } from '../../core/model/messages/display.js';
@@ -132,7 +132,7 @@ export class ProposalSchedule {
     const proposal = replica.machine.proposals.get(id);
     if (!proposal) return true;
     // Once the proposal says that it waits for a freeze, further commands would only fill the log.
-    if (waitsForFreeze(proposal) && heldBy({ rules: replica.machine.rules, wallMs: nowMs }, proposal.changes)) {
+    if (waitsForFreeze(proposal) && freezeError({ rules: replica.machine.rules, wallMs: nowMs }, proposal.changes)) {
       this.postpone(id, displayText(proposal.why), retryMs);
       return true;
     }

@@ -1,5 +1,5 @@
 import type { StateMachine } from '../../core/machine/state-machine.js';
-import type { Waiting } from '../../replica/types.js';
+import type { RequestHandle } from '../../replica/types.js';
 import { type Call, staleRead } from '../call/call.js';
 import type { Waiter } from '../call/wake-queue.js';
 import type { HttpCall } from './http-call.js';
@@ -10,7 +10,7 @@ type Waitable = Pick<Call<never>, 'over' | 'readAt' | 'endsAtStop' | 'wait'>;
  * The loop of a long poll: read, then respond or wait, and read again when woken. A protocol supplies the read and the
  * subscription, and starts the first read itself, with the consistency that the request asks for.
  */
-export abstract class LongPoll<Request extends Waitable = HttpCall> implements Waiter, Waiting {
+export abstract class LongPoll<Request extends Waitable = HttpCall> implements Waiter, RequestHandle {
   private timer: NodeJS.Timeout | undefined;
 
   constructor(readonly call: Request) {}

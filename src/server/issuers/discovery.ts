@@ -4,7 +4,7 @@
  */
 import { allowInsecureRequests, customFetch, discovery, type ServerMetadata } from 'openid-client';
 import { isObject } from '../../base/json/json-object.js';
-import { entraTenantOf, type Issuer, keysOf, nearMiss } from '../../core/model/issuer.js';
+import { describeUrlMismatch, entraTenantOf, type Issuer, keysOf } from '../../core/model/issuer.js';
 import { PERSONAL_TENANT } from '../../core/model/known-issuers.js';
 import { IssuerError, issuerErrorIn } from '../../validation/issuer-error.js';
 import type { IssuerRequests } from './requests.js';
@@ -57,6 +57,6 @@ function problemOf(issuer: Issuer, thrown: unknown): string {
 }
 
 function mismatch({ url }: Issuer, named: unknown): string {
-  const hint = nearMiss(url, named) ?? 'the URL must equal its "issuer" field';
+  const hint = describeUrlMismatch(url, named) ?? 'the URL must equal its "issuer" field';
   return `the document names another issuer: ${hint}; add the issuer again with the exact URL`;
 }

@@ -2,7 +2,7 @@
 import { QuorateError } from '../../base/errors.js';
 import { wallNow } from '../../base/wall-clock.js';
 import { asError } from '../../core/machine/failure.js';
-import { heldBy } from '../../core/machine/gate.js';
+import { freezeError } from '../../core/machine/gate.js';
 import { fullName } from '../../core/model/config-keys.js';
 import type { Replica } from '../../replica/types.js';
 import type { Call } from '../call/call.js';
@@ -14,7 +14,7 @@ import type { Survey } from './survey.js';
 
 /** @throws QuorateError NAMESPACE_FROZEN, or NAMESPACE_IN_USE with every reason */
 export async function checkRemovable<Res>(call: Call<Res>, namespace: string, { documents }: Survey): Promise<void> {
-  const frozen = heldBy({ rules: call.machine.rules, wallMs: wallNow() }, [{ namespace }]);
+  const frozen = freezeError({ rules: call.machine.rules, wallMs: wallNow() }, [{ namespace }]);
   if (frozen) throw asError(frozen);
   const consumers = await consumerObstacles(call.replica, namespace);
   const { usage, releases, rules, auth } = call.machine;

@@ -2,7 +2,7 @@
 
 import type { RangeSet } from '../../base/collections/range-set.js';
 import type { Key } from '../../base/ids.js';
-import { current } from '../../core/machine/kv/range-query.js';
+import { currentVersion } from '../../core/machine/kv/range-query.js';
 import { keysOfNamespace, quotasOfNamespace } from '../../core/machine/namespaces/contents.js';
 import { locationOf } from '../../core/machine/quotas/key-location.js';
 import type { StateMachine } from '../../core/machine/state-machine.js';
@@ -60,7 +60,8 @@ async function directoriesOf<Res>(call: Call<Res>, namespace: string): Promise<s
   await eachKey(call, keysBelow(DIRECTORY_ROOT), (key, machine) => {
     const name = key.slice(DIRECTORY_ROOT.length);
     if (outside.has(name)) return;
-    if (inside.has(name) || parseDirectoryRecord(current(machine, key)?.value).prunedIn === namespace) found.push(name);
+    if (inside.has(name) || parseDirectoryRecord(currentVersion(machine, key)?.value).prunedIn === namespace)
+      found.push(name);
   });
   return found;
 }

@@ -4,7 +4,7 @@ import { hash } from 'node:crypto';
 import { limits } from '../../base/limits.js';
 import type { Replica } from '../../replica/types.js';
 import { hasAcknowledgedRevision, keysOf } from '../../replica/watch/subscribers.js';
-import type { Subject } from '../../replica/watch/subscriptions.js';
+import type { WatchSubject } from '../../replica/watch/subscriptions.js';
 import type { Subscriber } from '../../wire/http/subscribers.js';
 import { adoptionOf, localAdoption, mergeAdoption, watchStates } from '../config/adoption.js';
 import { listedStates, type PollRow } from '../config/polling/latest-polls.js';
@@ -51,7 +51,7 @@ export function localSubscriberCounts({ subscribers }: Host): PeerQueryResults['
   return [...counts];
 }
 
-export function localSubscribersTag({ subscribers }: Host, kind: Subject['kind']): string {
+export function localSubscribersTag({ subscribers }: Host, kind: WatchSubject['kind']): string {
   let [open, progress] = [0, 0];
   for (const { subject, name, position } of subscribers.all) {
     if (subject.kind !== kind) continue;

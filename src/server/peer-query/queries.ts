@@ -10,7 +10,7 @@ import type { UsageRow } from '../../base/quotas/usage.js';
 import type { MasterKeyId } from '../../core/model/secret.js';
 import type { Handshake } from '../../net/tls/client-certificates.js';
 import type { LastProbe } from '../../probes/running-check.js';
-import type { Subject } from '../../replica/watch/subscriptions.js';
+import type { WatchSubject } from '../../replica/watch/subscriptions.js';
 import type { Cluster, MemberReport } from '../../wire/http/cluster.js';
 import type { Subscriber, Subscribers } from '../../wire/http/subscribers.js';
 import type { ConsumerState, ListAuditRequest, Uptake } from '../../wire/proto/gen/quorate.js';
@@ -33,7 +33,7 @@ export interface SeparatePollers {
 export interface PeerQueries {
   status: null;
   /** `revision` is the revision of the last change to the service or document. */
-  subscribers: { kind: Subject['kind']; namespace: string; name: string; revision: number } & SeparatePollers;
+  subscribers: { kind: WatchSubject['kind']; namespace: string; name: string; revision: number } & SeparatePollers;
   subscriberCounts: null;
   uptake: AdoptionQuery & SeparatePollers;
   /** A long poll for a change of the tag in an `uptake` result. Only for members that sent a tag. */
@@ -69,7 +69,7 @@ export interface PeerQueryResults {
     report: Omit<MemberReport, 'atMs'>;
     alarms: Cluster['alarms'];
     /** Tags that change whenever a subscriber connects, disconnects or makes progress. */
-    subscribersTags: Record<Subject['kind'], string>;
+    subscribersTags: Record<WatchSubject['kind'], string>;
     /** Omitted by members of version 0.2.0. */
     consulDisabled?: boolean;
     /** Omitted by members up to version 0.6.0. */

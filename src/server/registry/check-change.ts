@@ -4,7 +4,7 @@ import { QuorateError } from '../../base/errors.js';
 import { limits } from '../../base/limits.js';
 import { isRemote } from '../../base/registry/origin.js';
 import { mainAddressOf } from '../../base/registry/traffic.js';
-import { current } from '../../core/machine/kv/range-query.js';
+import { currentVersion } from '../../core/machine/kv/range-query.js';
 import { reportedFault } from '../../core/machine/registry/reported-health.js';
 import { checkDefaults, checksWithSecrets, healthCheckJson } from '../../core/model/health-check.js';
 import { conditionOfInstance } from '../../core/model/instance.js';
@@ -37,7 +37,7 @@ export function tryChangedChecks<Res>(
   accepted: () => void,
 ): void {
   const { namespace, name, checks } = settings;
-  const stored = current(call.machine, settingsKey(namespace, name));
+  const stored = currentVersion(call.machine, settingsKey(namespace, name));
   const known = new Set(checksWithSecrets(stored).map(probeOf));
   if (!runner || checks.every((check) => known.has(probeOf(check)))) {
     accepted();

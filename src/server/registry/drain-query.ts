@@ -1,5 +1,5 @@
 import type { Revision } from '../../base/ids.js';
-import { current } from '../../core/machine/kv/range-query.js';
+import { currentVersion } from '../../core/machine/kv/range-query.js';
 import type { StateMachine } from '../../core/machine/state-machine.js';
 import { instanceFromVersion, isUsable } from '../../core/model/instance.js';
 import { instanceKey, settingsKey } from '../../core/model/registry-keys.js';
@@ -18,7 +18,7 @@ export function drainQuery(
   askedAtMs = Date.now(),
 ): DrainQuery {
   const query = { namespace, service, revision };
-  const version = current(machine, instanceKey(namespace, service, id));
+  const version = currentVersion(machine, instanceKey(namespace, service, id));
   const instance = version && instanceFromVersion(version);
   // Other workers keep a shared instance in service, so cached lists stay valid.
   if (instance && isUsable(instance)) return query;
@@ -28,7 +28,11 @@ export function drainQuery(
 /** Makes a drain also wait for the lists that consumers cached before a change that is `elapsedMs` old. */
 export function withCaches(machine: StateMachine, query: DrainQuery, elapsedMs: number): DrainQuery {
   const { namespace, service } = query;
-  const { minDrainMs = 0 } = settingsFromVersion(namespace, service, current(machine, settingsKey(namespace, service)));
+  const { minDrainMs = 0 } = settingsFromVersion(
+    namespace,
+    service,
+    currentVersion(machine, settingsKey(namespace, service)),
+  );
   // A ZooKeeper client reads a service again only when its watch fires.
   const cachedMs = machine.basePaths.some((base) => base.namespace === namespace) ? refreshMarginMs : 0;
   return { ...query, caches: { minDrainMs, cachedMs, elapsedMs: Math.max(0, elapsedMs) } };

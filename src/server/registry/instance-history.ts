@@ -1,7 +1,7 @@
 /** Reads how an instance was earlier, and how it ended, from the key space's history. */
 import type { Key } from '../../base/ids.js';
 import { isObject } from '../../base/json/json-object.js';
-import { current, previous } from '../../core/machine/kv/range-query.js';
+import { currentVersion, previousVersion } from '../../core/machine/kv/range-query.js';
 import type { StateMachine } from '../../core/machine/state-machine.js';
 import { agentOfVersion } from '../../core/model/agent-record.js';
 import type { KeyVersion } from '../../core/model/key-version.js';
@@ -22,20 +22,20 @@ export interface InstanceEnd {
 
 /** Returns the instance as of a revision, or as of the oldest one that has not been compacted. */
 export function instanceAt(machine: StateMachine, key: Key, revision: number): InstanceRow | undefined {
-  const version = previous(machine, key, Math.max(revision, machine.compactedIn(key)) + 1);
+  const version = previousVersion(machine, key, Math.max(revision, machine.compactedIn(key)) + 1);
   return version && readRow(version);
 }
 
 /** Returns the instance's record, or its last one if it was removed. */
 export function lastRecord(machine: StateMachine, key: Key): KeyVersion | undefined {
   const deletedAt = machine.lastDeletion(key);
-  return current(machine, key) ?? (deletedAt > 0 ? previous(machine, key, deletedAt) : undefined);
+  return currentVersion(machine, key) ?? (deletedAt > 0 ? previousVersion(machine, key, deletedAt) : undefined);
 }
 
 /** Describes the instance's last removal after a revision, even if it has registered again since. */
 export function endOf(machine: StateMachine, key: Key, after: number): InstanceEnd | undefined {
   const revision = machine.lastDeletion(key);
-  const version = revision > after ? previous(machine, key, revision) : undefined;
+  const version = revision > after ? previousVersion(machine, key, revision) : undefined;
   if (!version) return undefined;
   const last = readRow(version);
   if (last.condition === 'withdrawn') return { kind: 'drained', revision, last };
@@ -59,5 +59,5 @@ function mayHaveExpired(machine: StateMachine, version: KeyVersion, deletedAt: n
   if (zookeeper !== undefined) return true;
   // An expiry leaves a trace only through self-preservation.
   if (lease !== version.lease || machine.service(namespace, service)?.settings.guard.off) return true;
-  return previous(machine, selfPreservationKey(version.key), deletedAt + 1) !== undefined;
+  return previousVersion(machine, selfPreservationKey(version.key), deletedAt + 1) !== undefined;
 }

@@ -2,8 +2,8 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Key } from '../../base/ids.js';
 import { type JsonObject, objectBytes, parseObject } from '../../base/json/json-object.js';
-import { current } from '../../core/machine/kv/range-query.js';
-import { registered, withResults } from '../../core/machine/registry/instance-json.js';
+import { currentVersion } from '../../core/machine/kv/range-query.js';
+import { withInitialState, withResults } from '../../core/machine/registry/instance-json.js';
 import { parseStatusOverride } from '../../core/machine/registry/instance-status-json.js';
 import { parseWeightOverride } from '../../core/machine/registry/instance-weight-json.js';
 import type { StateMachine } from '../../core/machine/state-machine.js';
@@ -27,9 +27,9 @@ export function resultOfWrite(
   const instance = parseObject(json);
   if (action === 'update') return withResults(instance ?? {}, known, context, atMs);
   if (!instance) return json;
-  const overrideRecord = current(machine, statusOverrideKey(key));
-  const weight = current(machine, weightKey(key));
-  return registered(instance, known, {
+  const overrideRecord = currentVersion(machine, statusOverrideKey(key));
+  const weight = currentVersion(machine, weightKey(key));
+  return withInitialState(instance, known, {
     ...context,
     mark: overrideRecord && parseStatusOverride(overrideRecord.value),
     weightOverride: weight && parseWeightOverride(weight.value),
@@ -55,6 +55,6 @@ export function withFields({ value }: KeyVersion, ...changes: readonly object[])
 }
 
 function storedInstance(machine: StateMachine, key: Key): JsonObject | undefined {
-  const version = current(machine, key);
+  const version = currentVersion(machine, key);
   return version && parseObject(version.value);
 }

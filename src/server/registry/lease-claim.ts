@@ -3,7 +3,7 @@
 import type { Key, LeaseId } from '../../base/ids.js';
 import { parseObject } from '../../base/json/json-object.js';
 import { wallNow } from '../../base/wall-clock.js';
-import { current } from '../../core/machine/kv/range-query.js';
+import { currentVersion } from '../../core/machine/kv/range-query.js';
 import { formerLeases } from '../../core/machine/registry/instance-json.js';
 import { isRestoredInstance } from '../../core/machine/registry/restored.js';
 import { otherSharers } from '../../core/machine/registry/sharing.js';
@@ -20,7 +20,7 @@ export interface LeaseClaim {
 export function claimOf(machine: StateMachine, key: Key, lease: LeaseId): LeaseClaim {
   if (mustRegisterAgain(machine, key, lease)) return { state: 'gone' };
   if (machine.leaseOf(key) === lease) return { state: 'own' };
-  const version = current(machine, key);
+  const version = currentVersion(machine, key);
   const instance = version && parseObject(version.value);
   if (!instance) return { state: 'gone' };
   if (instance.lease === lease) return { state: 'own' };
@@ -33,7 +33,7 @@ export function claimOf(machine: StateMachine, key: Key, lease: LeaseId): LeaseC
 /** After a restore, only the owner knows an instance's latest data. A superseded registration stays superseded. */
 function mustRegisterAgain(machine: StateMachine, key: Key, lease: LeaseId): boolean {
   const { era } = machine;
-  const version = forkRevision(era) > 0 ? current(machine, key) : undefined;
+  const version = forkRevision(era) > 0 ? currentVersion(machine, key) : undefined;
   if (!version || !isRestoredInstance(era, version, wallNow())) return false;
   return !formerLeases(parseObject(version.value)).includes(lease);
 }

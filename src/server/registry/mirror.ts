@@ -6,7 +6,7 @@ import type { Boundary, Faults, TaskName } from '../../base/faults.js';
 import { type Key, NO_LEASE, type Revision } from '../../base/ids.js';
 import { prefixRange } from '../../base/ranges.js';
 import type { StateMachine } from '../../core/machine/state-machine.js';
-import type { Change } from '../../core/machine/types.js';
+import type { KeyChange } from '../../core/machine/types.js';
 import type { KeyVersion } from '../../core/model/key-version.js';
 import { registrySpan, SERVICE_ROOT } from '../../core/model/registry-keys.js';
 import type { Watcher, WatchHub, WatchSink } from '../../replica/watch/types.js';
@@ -112,7 +112,7 @@ export class InstanceMirror implements WatchSink {
     this.read([prefixRange(prefix)], subscriber);
   }
 
-  onChanges(_revision: number, changes: readonly Change[]): boolean {
+  onChanges(_revision: number, changes: readonly KeyChange[]): boolean {
     for (const { current } of changes) this.onVersion(current, this.subscribers.keys());
     return true;
   }

@@ -1,5 +1,5 @@
 import { need } from '../../core/model/grant.js';
-import type { Refresh } from '../../replica/watch/readers.js';
+import type { RefreshPolicy } from '../../replica/watch/readers.js';
 import type { Caller } from '../call/caller.js';
 
 /**
@@ -9,7 +9,7 @@ import type { Caller } from '../call/caller.js';
 export function noteReader(
   { machine, origin, replica, permissions }: Caller,
   { namespace, service }: { readonly namespace: string; readonly service: string },
-  refresh: Refresh,
+  refresh: RefreshPolicy,
 ): void {
   if (machine.service(namespace, service) && permissions.allows(need.service('read', namespace, service)))
     replica.subscribers.readers.note(`${namespace}/${service}`, origin.address, refresh);

@@ -5,7 +5,7 @@ import { limits } from '../../base/limits.js';
 import type { SingleCommand } from '../../core/machine/commands/all.js';
 import type { SetStatusCommand } from '../../core/machine/commands/set-status.js';
 import { asError } from '../../core/machine/failure.js';
-import { current } from '../../core/machine/kv/range-query.js';
+import { currentVersion } from '../../core/machine/kv/range-query.js';
 import { parseStatusOverride } from '../../core/machine/registry/instance-status-json.js';
 import { instanceNotFound } from '../../core/machine/registry/ownership.js';
 import type { Result } from '../../core/machine/types.js';
@@ -99,7 +99,7 @@ export class Registrar {
    */
   async dropLeftoverStatusOverride(name: InstanceName, operators: readonly string[], goneForMs = 0): Promise<void> {
     const { machine } = this.replica;
-    const left = current(machine, statusOverrideKey(keyOf(name)));
+    const left = currentVersion(machine, statusOverrideKey(keyOf(name)));
     const operator = left && parseStatusOverride(left.value)?.operatorName;
     if (!left || !operator || !operators.includes(operator)) return;
     const { ttlMs = 0, remainingMs = 0 } = machine.leaseTimes(left.lease) ?? {};

@@ -2,7 +2,7 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { limits } from '../../base/limits.js';
 import { type Consumer, consumerName } from '../../core/model/consumer.js';
-import { attributesOf, type Candidate, NAME_ATTRIBUTE } from '../../core/model/releases/release.js';
+import { attributesOf, type CanaryCandidate, NAME_ATTRIBUTE } from '../../core/model/releases/release.js';
 import { isDocumentSubscription, type Subscriptions } from '../../replica/watch/subscriptions.js';
 import type { ReleaseCandidates } from '../../wire/http/releases.js';
 import { latestPolls, type PollStamp } from '../config/polling/latest-polls.js';
@@ -17,7 +17,7 @@ export interface IdentitiesQuery {
 /** The consumers that one member serves. */
 export interface Identities {
   /** A row without a consumer stands for a poller that has left. */
-  readonly rows: { readonly consumer?: Candidate | undefined; readonly poll?: PollStamp }[];
+  readonly rows: { readonly consumer?: CanaryCandidate | undefined; readonly poll?: PollStamp }[];
   readonly truncated: boolean;
 }
 
@@ -49,7 +49,7 @@ export function localIdentities(
   return { rows, truncated: false };
 }
 
-function identityOf({ name, service, instance, zone, version, labels }: Consumer): Candidate {
+function identityOf({ name, service, instance, zone, version, labels }: Consumer): CanaryCandidate {
   return { name, service, instance, zone, version, labels };
 }
 

@@ -4,7 +4,7 @@
  */
 import type { Revision } from '../../base/ids.js';
 import type { StateMachine } from '../../core/machine/state-machine.js';
-import type { Change } from '../../core/machine/types.js';
+import type { KeyChange } from '../../core/machine/types.js';
 import { configKey, historyKey, parseHistoryKey } from '../../core/model/config-keys.js';
 import type { Consumer } from '../../core/model/consumer.js';
 import type { KeyVersion } from '../../core/model/key-version.js';
@@ -31,14 +31,14 @@ interface Moves {
    * Translated changes, keyed by the IDs of the releases that a consumer enters or leaves. Streams that share an array
    * also share its encoding.
    */
-  readonly changes: Map<string, readonly Change[]>;
+  readonly changes: Map<string, readonly KeyChange[]>;
 }
 
 /**
  * Caches each revision's release state changes, keyed by its changes array. The WatchHub passes the same array to all
  * watchers of equal ranges.
  */
-const knownMoves = new WeakMap<readonly Change[], Moves>();
+const knownMoves = new WeakMap<readonly KeyChange[], Moves>();
 
 /**
  * Returns a revision's changes plus the documents that a release delivers to this consumer or reverts. Returns
@@ -48,8 +48,8 @@ export function withReleaseChanges(
   machine: StateMachine,
   reading: DocumentReadScope,
   revision: Revision,
-  changes: readonly Change[],
-): readonly Change[] | undefined {
+  changes: readonly KeyChange[],
+): readonly KeyChange[] | undefined {
   const { consumer } = reading;
   if (!consumer) return changes;
   const moves = movesIn(changes);
@@ -83,7 +83,7 @@ export function canResume(machine: StateMachine, reading: DocumentReadScope, aft
     .every((release) => (enteredAt(release, consumer) !== undefined) === consumer.holds.includes(release.id));
 }
 
-function movesIn(changes: readonly Change[]): Moves {
+function movesIn(changes: readonly KeyChange[]): Moves {
   let moves = knownMoves.get(changes);
   if (!moves) {
     const all = changes
@@ -124,7 +124,7 @@ function servedRecords(moves: readonly Move[], machine: StateMachine, reading: D
   return records;
 }
 
-function mergeChanges(changes: readonly Change[], given: ReadonlyMap<string, ServedRecord>): Change[] {
+function mergeChanges(changes: readonly KeyChange[], given: ReadonlyMap<string, ServedRecord>): KeyChange[] {
   const others = changes.filter(({ current }) => !given.has(parseHistoryKey(current.key)?.key ?? ''));
   return [...others, ...[...given.values()].map((current) => ({ current, previous: undefined }))];
 }

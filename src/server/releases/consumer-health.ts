@@ -3,7 +3,7 @@
 import type { Key } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
 import { formatDuration } from '../../base/text/duration.js';
-import { current } from '../../core/machine/kv/range-query.js';
+import { currentVersion } from '../../core/machine/kv/range-query.js';
 import type { StateMachine } from '../../core/machine/state-machine.js';
 import type { ConsumerInstance } from '../../core/model/consumer.js';
 import type { KeyVersion } from '../../core/model/key-version.js';
@@ -158,7 +158,7 @@ type Linked = ConsumerInstance & Pick<ReleaseConsumer, 'instances'>;
 
 /** Returns the records of the consumer's registered instances. */
 export function recordsOf(machine: StateMachine, consumer: Linked): KeyVersion[] {
-  return keysOf(consumer).flatMap((key) => current(machine, key) ?? []);
+  return keysOf(consumer).flatMap((key) => currentVersion(machine, key) ?? []);
 }
 
 function keysOf(consumer: Linked): Key[] {

@@ -5,19 +5,19 @@
 import { limits } from '../../base/limits.js';
 import { type Consumer, type ConsumerInstance, consumerName, readinessMsOf } from '../../core/model/consumer.js';
 import {
+  type CanaryEnrollment,
   inAudience,
   isBakeOnly,
-  type Membership,
   type Release,
   type Step,
   slotsOf,
 } from '../../core/model/releases/release.js';
-import type { CallCounts, Exit } from '../../replica/watch/reports.js';
+import type { CallCounts, ProcessExit } from '../../replica/watch/reports.js';
 import {
-  type Documents,
   isDocumentSubscription,
   type Subscription,
   type Subscriptions,
+  type WatchedDocuments,
 } from '../../replica/watch/subscriptions.js';
 import type { PollStamp } from '../config/polling/latest-polls.js';
 import { membership, rankOf, selectedAt } from './rank.js';
@@ -167,7 +167,7 @@ export interface WatchRow
   /** True if it ended before its consumer's suspension had taken effect. Older members send this name. */
   readonly isBeforeUndo?: boolean;
   readonly leaving: boolean;
-  readonly exit?: Exit;
+  readonly exit?: ProcessExit;
   /** Set if the row stands for a polling consumer. */
   readonly poll?: PollStamp;
   /** True if it was opened after its consumer had been selected. */
@@ -182,7 +182,7 @@ export interface LocalRow extends WatchRow {
     readonly address: string;
     readonly app?: string | undefined;
     readonly node?: string | undefined;
-    /** See Documents.standsFor. */
+    /** See WatchedDocuments.standsFor. */
     readonly namespace?: string | undefined;
   };
 }
@@ -289,7 +289,7 @@ export function localWatches(subscriptions: Subscriptions, release: Release, ste
 }
 
 /** Returns true if a process ended without a failure, and its counts have expired. */
-function isOldExit({ subject: { reports }, end }: Subscription<Documents>, nowMs: number): boolean {
+function isOldExit({ subject: { reports }, end }: Subscription<WatchedDocuments>, nowMs: number): boolean {
   if (!end || !reports?.leaving || reports.heldBack.length > 0) return false;
   return nowMs - end.atMs > limits.reportedCallsMs;
 }
@@ -309,7 +309,7 @@ export function ranksIn(release: Release, index: number): (consumer: Consumer, i
 }
 
 export function identityOf(
-  subscription: Pick<Subscription<Documents>, 'name' | 'address' | 'subject'>,
+  subscription: Pick<Subscription<WatchedDocuments>, 'name' | 'address' | 'subject'>,
   consumer: Consumer,
   keys: readonly string[],
 ) {
@@ -329,7 +329,7 @@ export function identityOf(
   };
 }
 
-function clientOf({ name, address, end, subject }: Subscription<Documents>, consumer: Consumer) {
+function clientOf({ name, address, end, subject }: Subscription<WatchedDocuments>, consumer: Consumer) {
   // Older clients name their watches `{host}:{pid}:{random}:config`.
   const id = consumer.clientId || (/^[^:]*:\d+(?=:)/.exec(name)?.[0] ?? (name || address));
   const linked = subject.instances?.();
@@ -341,10 +341,10 @@ function clientOf({ name, address, end, subject }: Subscription<Documents>, cons
 }
 
 function rowOf(
-  subscription: Subscription<Documents>,
+  subscription: Subscription<WatchedDocuments>,
   consumer: Consumer,
   release: Release,
-  member: Membership,
+  member: CanaryEnrollment,
   nowMs: number,
 ): LocalRow {
   const { enteredAt: entered = Number.POSITIVE_INFINITY, removedAt = 0, isWithheld } = member;
@@ -376,6 +376,9 @@ function rowOf(
 }
 
 /** Returns the revision from which a watch has had its current version. */
-function countedFrom({ position }: Subscription<Documents>, { enteredAt, removedAt = 0 }: Membership): number {
+function countedFrom(
+  { position }: Subscription<WatchedDocuments>,
+  { enteredAt, removedAt = 0 }: CanaryEnrollment,
+): number {
   return enteredAt !== undefined && position.lastChange >= enteredAt ? enteredAt : removedAt;
 }

@@ -5,11 +5,11 @@ import { message, quoting } from '../../core/model/messages/message.js';
 import type {
   Action,
   AnalysisResult,
-  Calls,
   Canary,
-  Counts,
+  ConsumerCounts,
   Decision,
   Finding,
+  RequestCounts,
   ServiceResult,
 } from '../../core/model/releases/analysis.js';
 import type { Evidence } from '../../core/model/releases/legacy-analysis.js';
@@ -291,7 +291,7 @@ function restOf(consumers: readonly ExaminedConsumer[]): ExaminedConsumer[] {
   return consumers.filter(({ has, enteredAt }) => !has && enteredAt === undefined);
 }
 
-function countsOf(group: readonly ExaminedConsumer[], rejecting: readonly ExaminedConsumer[]): Counts {
+function countsOf(group: readonly ExaminedConsumer[], rejecting: readonly ExaminedConsumer[]): ConsumerCounts {
   return {
     consumers: processesOf(group),
     failing: processesOf(group.filter(({ health }) => health.kind === 'failing')),
@@ -301,7 +301,7 @@ function countsOf(group: readonly ExaminedConsumer[], rejecting: readonly Examin
   };
 }
 
-function callsOf(group: readonly Calls[]): Calls {
+function callsOf(group: readonly RequestCounts[]): RequestCounts {
   const { calls, errors } = sumOfCounts(group);
   return { calls, errors };
 }

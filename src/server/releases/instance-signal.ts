@@ -3,7 +3,7 @@
 import { limits } from '../../base/limits.js';
 import { prefixRange } from '../../base/ranges.js';
 import { healthReasonText } from '../../base/registry/health-reason.js';
-import { current, rangeQuery } from '../../core/machine/kv/range-query.js';
+import { currentVersion, rangeQuery } from '../../core/machine/kv/range-query.js';
 import type { StateMachine } from '../../core/machine/state-machine.js';
 import { agentOfVersion, type CheckDefinition } from '../../core/model/agent-record.js';
 import type { KeyVersion } from '../../core/model/key-version.js';
@@ -96,7 +96,8 @@ export function minStepMs(machine: StateMachine, version: KeyVersion): number {
 
 function nativeDetectionMs(machine: StateMachine, version: KeyVersion): number {
   const { namespace, service, checks, origin } = readInstance(version);
-  const inherited = () => settingsFromVersion(namespace, service, current(machine, settingsKey(namespace, service)));
+  const inherited = () =>
+    settingsFromVersion(namespace, service, currentVersion(machine, settingsKey(namespace, service)));
   const inherits = checks.length === 0 && !origin && machine.service(namespace, service)?.settings.checked;
   const all = inherits ? inherited().checks : checks;
   return Math.max(0, ...all.map(({ fall, intervalMs, timeoutMs }) => fall * intervalMs + timeoutMs));

@@ -7,13 +7,13 @@ import type { StateMachine } from '../../core/machine/state-machine.js';
 import type { DocumentName } from '../../core/model/config-keys.js';
 import { featureLevelError } from '../../core/model/level-error.js';
 import {
-  type Admission,
   attributesUsedBy,
+  type CanaryAdmission,
+  type CanarySelection,
   currentStep,
   NAME_ATTRIBUTE,
   NO_RANK,
   type Release,
-  type Selection,
   type Step,
   slotsOf,
 } from '../../core/model/releases/release.js';
@@ -71,7 +71,7 @@ export async function planRelease(
   const bakeAt = steps.filter(({ bake }) => !bake).length;
   const mayInsert = guard !== undefined && host.machine.level >= since.canaryRules;
   const found = await Promise.all((mayInsert ? steps.toSpliced(bakeAt, 0, remainingStep(steps)) : steps).map(query));
-  const admissions: Admission[] = [];
+  const admissions: CanaryAdmission[] = [];
   const planned: PlannedStep[] = [];
   const reached = new Set<string>();
   const isReached = (consumer: ReleaseConsumer) => processesOf([consumer]).some((process) => reached.has(process));
@@ -186,7 +186,7 @@ export async function selectStep(
   consumers: ConsumerSource,
   release: Release,
   index: number,
-): Promise<Selection> {
+): Promise<CanarySelection> {
   const { namespace, id, salt, versions } = release;
   const step = release.steps[index];
   if (!step) return { limit: NO_RANK };

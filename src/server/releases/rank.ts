@@ -7,8 +7,8 @@ import { type Consumer, consumerName } from '../../core/model/consumer.js';
 import {
   afterSuspensions,
   attributesOf,
-  type Membership,
-  membershipOf,
+  type CanaryEnrollment,
+  enrollmentOf,
   type Release,
 } from '../../core/model/releases/release.js';
 
@@ -47,8 +47,8 @@ export function rankOfName(salt: string, name: string): number {
  * Returns whether and when a consumer became a canary of a release. A consumer that already has the release stays in it
  * even if its attributes change, unless it was replaced as a canary.
  */
-export function membership(release: Release, consumer: Consumer): Membership {
-  const found = membershipOf(release, consumer, (by) => rankOf(release.salt, consumer, by, release.pinned));
+export function membership(release: Release, consumer: Consumer): CanaryEnrollment {
+  const found = enrollmentOf(release, consumer, (by) => rankOf(release.salt, consumer, by, release.pinned));
   const isSettled = release.pinned && (found.enteredAt ?? found.removedAt) !== undefined;
   const selected = !isSettled && consumer.holds.includes(release.id) ? { enteredAt: release.id } : found;
   if (!release.undo || selected.enteredAt === undefined) return selected;
@@ -57,7 +57,7 @@ export function membership(release: Release, consumer: Consumer): Membership {
 
 /** Returns the revision at which the consumer was selected, whether or not the release has been suspended since. */
 export function selectedAt(release: Release, consumer: Consumer): number {
-  const found = membershipOf(release, consumer, (by) => rankOf(release.salt, consumer, by, release.pinned));
+  const found = enrollmentOf(release, consumer, (by) => rankOf(release.salt, consumer, by, release.pinned));
   return found.enteredAt ?? Number.POSITIVE_INFINITY;
 }
 

@@ -3,15 +3,15 @@ import { since } from '../../base/levels.js';
 import { limits } from '../../base/limits.js';
 import { MAX_ANALYSIS_GAP_MS } from '../../core/machine/bounds.js';
 import type { ReleaseJudgeCommand } from '../../core/machine/commands/release-judge.js';
-import { heldBy } from '../../core/machine/gate.js';
+import { freezeError } from '../../core/machine/gate.js';
 import type { AnalysisResult, Decision } from '../../core/model/releases/analysis.js';
 import {
+  type CanarySelection,
   currentLimit,
   currentStep,
   isSuspended,
   NO_RANK,
   type Release,
-  type Selection,
   slotsOf,
 } from '../../core/model/releases/release.js';
 import { isAFifth } from './cohort.js';
@@ -38,7 +38,7 @@ export interface AnalysisContext {
   doubt(unreachable: readonly string[]): string;
 }
 
-type Refill = Selection & { readonly hasCanaries: boolean };
+type Refill = CanarySelection & { readonly hasCanaries: boolean };
 
 /** A paused release can wait for days, so an unchanged result is stored only this often. */
 const pausedIntervalMs = 30_000;
@@ -111,7 +111,7 @@ export class ReleaseAnalysis {
     const isFromEarlierStep = ({ enteredAt = 0 }: ExaminedConsumer) => enteredAt < memory.attempt;
     // A release that has waited for days need not be retried for days.
     const longestMs = limits.signalDelayMs + release.steps.reduce((sum, { forMs }) => sum + forMs, 0);
-    const isFrozen = heldBy({ rules: host.machine.rules, wallMs: Date.now() }, [release]) !== undefined;
+    const isFrozen = freezeError({ rules: host.machine.rules, wallMs: Date.now() }, [release]) !== undefined;
     return {
       clock,
       services,

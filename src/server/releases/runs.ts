@@ -1,7 +1,7 @@
 /** Interprets the exits of short-lived processes: the runs of a job, and workers that a server replaces routinely. */
 import { limits } from '../../base/limits.js';
 import { formatDuration } from '../../base/text/duration.js';
-import type { CallCounts, Exit } from '../../replica/watch/reports.js';
+import type { CallCounts, ProcessExit } from '../../replica/watch/reports.js';
 import type { WatchRow } from './consumer-list.js';
 
 /** A process that has ended. */
@@ -11,7 +11,7 @@ export interface Run {
   readonly endedMs: number;
   readonly lastedMs: number;
   /** Undefined if its watch broke. */
-  readonly exit?: Exit | undefined;
+  readonly exit?: ProcessExit | undefined;
   /** Its requests, if it ended just before the release. They are part of its consumer's past. */
   readonly before?: CallCounts | undefined;
   /** True if it ended before the release. */

@@ -1,10 +1,10 @@
 /** Chooses the canaries of a step, and spreads them over the consuming services. */
 import {
+  type CanarySelection,
+  type CanarySlots,
   MAX_RANK,
   NO_RANK,
   type Pins,
-  type Selection,
-  type Slots,
   type Step,
 } from '../../core/model/releases/release.js';
 import { isForWholeAudience, shareOfRanks, sizeOf } from '../../core/model/releases/rollout.js';
@@ -69,7 +69,7 @@ export function groupsOf(consumers: readonly ExaminedConsumer[], { by }: Pick<St
  * Selects the canaries of a step. Those that have the release keep it. A count is a hard cap. A percentage may also set
  * a hash limit, which admits roughly that share of the consumers that start later.
  */
-export function select(step: Step, groups: readonly Group[], slots: Slots, rules: Rules): Selection {
+export function select(step: Step, groups: readonly Group[], slots: CanarySlots, rules: Rules): CanarySelection {
   if (isForWholeAudience(step)) return { limit: MAX_RANK };
   const { pinned, vacated } = slots;
   const present = new Set(groups.map(({ place }) => place));
@@ -108,7 +108,12 @@ function audienceSize({ percent }: Step, groups: readonly Group[]): number {
 }
 
 /** Removes the substitutes of canaries that have returned. It selects nobody new, and absent canaries keep their slots. */
-export function withoutSubstitutes(step: Step, groups: readonly Group[], slots: Slots, rules: Rules): Pins | undefined {
+export function withoutSubstitutes(
+  step: Step,
+  groups: readonly Group[],
+  slots: CanarySlots,
+  rules: Rules,
+): Pins | undefined {
   const returned = new Set(
     groups.flatMap(({ place, admitted }) => (admitted && slots.vacated.has(place) ? place : [])),
   );
@@ -118,7 +123,12 @@ export function withoutSubstitutes(step: Step, groups: readonly Group[], slots: 
 }
 
 /** Returns true if a selection is worth a new entry in the release record. A step may be a tenth short of its size. */
-export function isWorthRefill(step: Step, groups: readonly Group[], { pins }: Selection, { vacated }: Slots): boolean {
+export function isWorthRefill(
+  step: Step,
+  groups: readonly Group[],
+  { pins }: CanarySelection,
+  { vacated }: CanarySlots,
+): boolean {
   if (!pins) return false;
   const admitted = groups.filter((group) => group.admitted);
   const [added, tried] = [new Set(pins.added), new Set(admitted.map(({ service }) => service))];
@@ -147,7 +157,7 @@ interface Seat extends Group {
  * Orders the groups by their claim to be a canary. Each service gets one before any gets a second, and then the one with
  * the lowest share gets the next (Adams' method of apportionment), so no service exceeds a percentage by a whole seat.
  */
-function seatsOf({ percent }: Step, groups: readonly Group[], { vacated }: Slots, { isAnalyzed }: Rules): Seat[] {
+function seatsOf({ percent }: Step, groups: readonly Group[], { vacated }: CanarySlots, { isAnalyzed }: Rules): Seat[] {
   const seats = [...byService(groups).values()].flatMap((own) => {
     const held = new Set(heldOf(own, isAnalyzed));
     const claim = (group: Group) => (held.has(group) ? -1 - Number(vacated.has(group.place)) : fitnessOf(group, own));

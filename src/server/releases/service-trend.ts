@@ -3,7 +3,7 @@
 import type { Key } from '../../base/ids.js';
 import { prefixEnd, prefixRange } from '../../base/ranges.js';
 import { isRemote } from '../../base/registry/origin.js';
-import { current, rangeQuery } from '../../core/machine/kv/range-query.js';
+import { currentVersion, rangeQuery } from '../../core/machine/kv/range-query.js';
 import type { StateMachine } from '../../core/machine/state-machine.js';
 import { servicePrefix } from '../../core/model/registry-keys.js';
 import { endOf, instanceAt, lastRecord } from '../registry/instance-history.js';
@@ -43,7 +43,7 @@ export async function trendOf(
     const last = lastRecord(machine, key);
     if (last && isRemote(readInstance(last))) return;
     const before = instanceAt(machine, key, since)?.condition;
-    const version = current(machine, key);
+    const version = currentVersion(machine, key);
     const signal = version && signalOf(machine, version, since);
     counts.shortfall += Number(before === 'serving') - Number(signal === 'serving');
     if (before === 'failed') counts.recovered += Number(signal === 'serving' || !version);

@@ -1,6 +1,6 @@
 /** Plans the undo of changes to the status or the weight of an instance. */
 import { parseObject } from '../../base/json/json-object.js';
-import { current } from '../../core/machine/kv/range-query.js';
+import { currentVersion } from '../../core/machine/kv/range-query.js';
 import { directStatusOf, isWorse, parseStatusOverride } from '../../core/machine/registry/instance-status-json.js';
 import { parseWeightOverride } from '../../core/machine/registry/instance-weight-json.js';
 import type { StateMachine } from '../../core/machine/state-machine.js';
@@ -19,7 +19,7 @@ export function planStatus<Res>(call: Call<Res>, entries: Entries<StatusChange>,
   const [first] = entries;
   const { namespace, service, instance, before, directBefore: direct } = first;
   const { after, directAfter, revision, reason } = entries.at(-1) ?? first;
-  const record = current(call.machine, statusOverrideKey(instanceKey(namespace, service, instance)));
+  const record = currentVersion(call.machine, statusOverrideKey(instanceKey(namespace, service, instance)));
   const override = record && parseStatusOverride(record.value);
   // Entries from before feature level 20 lack `direct`, but an override always names its operator.
   const isDirect = first.direct ?? !first.author;
@@ -96,19 +96,19 @@ function alreadyUndone(machine: StateMachine, entry: ChangeEntry & StatusChange)
 
 function registrationOf(machine: StateMachine, { namespace, service, instance }: InstanceEntry) {
   const key = instanceKey(namespace, service, instance);
-  const record = current(machine, key);
+  const record = currentVersion(machine, key);
   const { status = 'UP', ownStatus } = (record && parseObject(record.value)) ?? {};
   return {
     status: String(status),
     isOwn: ownStatus === status,
     direct: record && directStatusOf(record.value),
-    revision: (record ?? current(machine, statusOverrideKey(key)))?.modRevision ?? 0,
+    revision: (record ?? currentVersion(machine, statusOverrideKey(key)))?.modRevision ?? 0,
   };
 }
 
 export function planWeight<Res>(call: Call<Res>, entries: Entries<WeightChange>): Plan {
   const [{ namespace, service, instance, before: weight }] = entries;
-  const record = current(call.machine, weightKey(instanceKey(namespace, service, instance)));
+  const record = currentVersion(call.machine, weightKey(instanceKey(namespace, service, instance)));
   const override = record && parseWeightOverride(record.value);
   if (override?.weight === weight) return noPlan;
   const now = override
@@ -141,7 +141,7 @@ function instanceStep(
   step: Pick<Step, 'kind' | 'summary' | 'changedSince' | 'replaces'>,
 ): Step {
   const key = instanceKey(namespace, service, instance);
-  const isKnown = [key, selfPreservationKey(key)].some((each) => current(call.machine, each) !== undefined);
+  const isKnown = [key, selfPreservationKey(key)].some((each) => currentVersion(call.machine, each) !== undefined);
   const gone = isKnown ? undefined : 'the instance is no longer registered';
   return requiring(call, need.service('manage', namespace, service), {
     ...step,

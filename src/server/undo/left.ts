@@ -1,6 +1,6 @@
 /** Lists the entries that an undo leaves in effect, so that "nothing to undo" never hides the change at fault. */
 import { whyNotUndoable } from '../../core/machine/changes/declarations.js';
-import { current } from '../../core/machine/kv/range-query.js';
+import { currentVersion } from '../../core/machine/kv/range-query.js';
 import type { StateMachine } from '../../core/machine/state-machine.js';
 import type { ChangeEntry } from '../../core/model/change-entry.js';
 import { namespaceKey } from '../../core/model/namespace-settings.js';
@@ -33,8 +33,8 @@ function isOfRemovedNamespace(machine: StateMachine, entry: ChangeEntry): boolea
   const { namespace } = entry;
   if (entry.kind === 'namespace') return false;
   if (machine.changeLog.wasRemovedAfter(entry)) return true;
-  if (entry.kind === 'settings') return !current(machine, settingsKey(namespace, entry.service));
-  return entry.kind === 'policy' && entry.action === 'changed' && !current(machine, namespaceKey(namespace));
+  if (entry.kind === 'settings') return !currentVersion(machine, settingsKey(namespace, entry.service));
+  return entry.kind === 'policy' && entry.action === 'changed' && !currentVersion(machine, namespaceKey(namespace));
 }
 
 /** Returns true if the entry records a consequence, not something that anybody changed. */

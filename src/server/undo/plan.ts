@@ -10,7 +10,7 @@ import { asError } from '../../core/machine/failure.js';
 import type { ChangeEntry } from '../../core/model/change-entry.js';
 import type { RequiredPermission } from '../../core/model/grant.js';
 import { grantText } from '../../core/model/grant-text.js';
-import type { Resource } from '../../core/model/ownership.js';
+import type { ResourceRef } from '../../core/model/ownership.js';
 import type { VersionLabel } from '../../core/model/publication.js';
 import type { UndoStep } from '../../wire/proto/plain-undo.js';
 import type { Access } from '../call/access.js';
@@ -149,7 +149,7 @@ export function needsOverride(subject: string, rule: string): string {
 }
 
 /** Says so if `quorate apply` manages the resource. */
-export function withOwner({ machine }: Access, resource: Resource, step: Step): Step {
+export function withOwner({ machine }: Access, resource: ResourceRef, step: Step): Step {
   const directory = ownerOf(machine, resource);
   if (directory === undefined) return step;
   return { ...step, directory, warnings: [...step.warnings, ownerWarning(directory)] };

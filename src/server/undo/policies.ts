@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { present } from '../../base/assert.js';
 import { asBuffer } from '../../base/bytes.js';
 import type { PutNamespaceCommand } from '../../core/machine/commands/put-namespace.js';
-import { current } from '../../core/machine/kv/range-query.js';
+import { currentVersion } from '../../core/machine/kv/range-query.js';
 import type { PolicyChange } from '../../core/model/change-entry.js';
 import { coveredBy } from '../../core/model/config-schema.js';
 import { need } from '../../core/model/grant.js';
@@ -27,7 +27,7 @@ interface Restoration {
 
 export function planPolicies<Res>(call: Call<Res>, entries: Entries<PolicyChange>): Plan {
   const [{ namespace }] = entries;
-  const record = present(current(call.machine, namespaceKey(namespace)), 'obstacleTo has found the settings');
+  const record = present(currentVersion(call.machine, namespaceKey(namespace)), 'obstacleTo has found the settings');
   const now = rulesOf(asBuffer(record.value).toString());
   const changes = entries.map(({ before, after }) => ({ before: rulesOf(before), after: rulesOf(after) }));
   const { value, conflicts } = revertFields(now, changes);

@@ -1,7 +1,7 @@
 /** Plans the undo of changes to a schema. */
 import { asBuffer } from '../../base/bytes.js';
 import { QuorateError } from '../../base/errors.js';
-import { current } from '../../core/machine/kv/range-query.js';
+import { currentVersion } from '../../core/machine/kv/range-query.js';
 import type { SchemaChange } from '../../core/model/change-entry.js';
 import { type DocumentName, fullName } from '../../core/model/config-keys.js';
 import { coveredBy, schemaKey } from '../../core/model/config-schema.js';
@@ -27,7 +27,7 @@ export async function planSchema<Res>(
   terms: FreezeTerms,
 ): Promise<Plan> {
   const [{ namespace, pattern, before: text }] = entries;
-  const record = current(call.machine, schemaKey(namespace, pattern));
+  const record = currentVersion(call.machine, schemaKey(namespace, pattern));
   const now = record && asBuffer(record.value).toString();
   if (now === text) return noPlan;
   const permission = coveredBy('write', { namespace, pattern });

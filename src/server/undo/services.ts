@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { present } from '../../base/assert.js';
 import { asBuffer } from '../../base/bytes.js';
 import { type JsonObject, parseObject } from '../../base/json/json-object.js';
-import { current } from '../../core/machine/kv/range-query.js';
+import { currentVersion } from '../../core/machine/kv/range-query.js';
 import type { SettingsChange } from '../../core/model/change-entry.js';
 import { need } from '../../core/model/grant.js';
 import { checksWithSecrets } from '../../core/model/health-check.js';
@@ -28,7 +28,10 @@ export function planSettings<Res>(
   { override }: FreezeTerms,
 ): Plan {
   const [{ namespace, service, before: earliest }] = entries;
-  const stored = present(current(call.machine, settingsKey(namespace, service)), 'obstacleTo has found the settings');
+  const stored = present(
+    currentVersion(call.machine, settingsKey(namespace, service)),
+    'obstacleTo has found the settings',
+  );
   const settingsOf = (json = '{}') => {
     const record = { ...stored, value: Buffer.from(json) };
     return { ...settingsFromVersion(namespace, service, record), checks: checksWithSecrets(record) };

@@ -4,7 +4,7 @@ import { QuorateError } from '../../base/errors.js';
 import { limits } from '../../base/limits.js';
 import { notRestorable } from '../../core/machine/config/rollback.js';
 import { asError } from '../../core/machine/failure.js';
-import { current } from '../../core/machine/kv/range-query.js';
+import { currentVersion } from '../../core/machine/kv/range-query.js';
 import type { StateMachine } from '../../core/machine/state-machine.js';
 import { type ChangeEntry, keysOfEntry } from '../../core/model/change-entry.js';
 import { type ConfigVersion, type DocumentName, fullName, purgedKey } from '../../core/model/config-keys.js';
@@ -162,7 +162,7 @@ export function* targetsAt(call: Access, selection: Selection, atMs: number): St
     else if (release)
       warnings.add(`release ${release.id} started earlier and continues; "quorate config abort" ends it`);
   }
-  if ((current(call.machine, purgedKey(namespace))?.modRevision ?? 0) > revisionBefore)
+  if ((currentVersion(call.machine, purgedKey(namespace))?.modRevision ?? 0) > revisionBefore)
     warnings.add(`deleted documents of ${namespace} may have been purged since then, and those cannot be restored`);
   else if (!hasHistory)
     throw new QuorateError(

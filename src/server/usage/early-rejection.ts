@@ -3,7 +3,7 @@
 import type { Principal } from '../../base/ids.js';
 import { wallNow } from '../../base/wall-clock.js';
 import type { Command } from '../../core/machine/commands/all.js';
-import type { OutcomeCallback, Replica, Waiting } from '../../replica/types.js';
+import type { OutcomeCallback, Replica, RequestHandle } from '../../replica/types.js';
 import { rejectionError } from './rejections.js';
 
 /**
@@ -16,11 +16,11 @@ export function replicateUnlessOverQuota(
   { command, requestId, principal }: { command: Command; requestId: string; principal: Principal },
   deadlineMs: number,
   done: OutcomeCallback,
-  replicate: () => Waiting,
-): Waiting {
+  replicate: () => RequestHandle,
+): RequestHandle {
   const check = () => replica.machine.checkQuota(command, principal, wallNow());
   if (!check()) return replicate();
-  let replicated: Waiting | undefined;
+  let replicated: RequestHandle | undefined;
   const barrier = replica.readBarrier(deadlineMs, (error) => {
     if (error) return done(error, undefined);
     const rejection = !replica.machine.hasCachedOutcome(requestId, principal) && check();

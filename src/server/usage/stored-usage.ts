@@ -2,7 +2,7 @@
 import { ANONYMOUS, type Principal } from '../../base/ids.js';
 import type { UsageAmounts, UsageRow } from '../../base/quotas/usage.js';
 import { LEASE_BYTES } from '../../core/machine/footprint.js';
-import { type Area, Areas } from '../../core/machine/quotas/consumers.js';
+import { type UsageArea, UsageAreas } from '../../core/machine/quotas/consumers.js';
 import type { StorageUsage } from '../../core/machine/quotas/storage-usage.js';
 import type { StateMachine } from '../../core/machine/state-machine.js';
 import { REGISTRY_ROOT } from '../../core/model/registry-keys.js';
@@ -31,13 +31,13 @@ export function storageAmounts(scope: string, usage: Readonly<StorageUsage>): Us
 }
 
 function count(machine: StateMachine): UsageRow[] {
-  const areas = new Areas(machine);
-  const leases = new Map<Area, number>();
+  const areas = new UsageAreas(machine);
+  const leases = new Map<UsageArea, number>();
   const instances = new Map<Principal, number>();
   for (const { keys, owner, creator, ofMachine } of machine.allLeases) {
     if (ofMachine) continue;
     const user = owner ?? creator ?? ANONYMOUS;
-    const seen = new Set<Area>();
+    const seen = new Set<UsageArea>();
     for (const key of keys) {
       seen.add(areas.of(key));
       if (key.startsWith(REGISTRY_ROOT)) instances.set(user, (instances.get(user) ?? 0) + 1);

@@ -10,7 +10,7 @@ import { syncDirectory } from '../../base/system/sync-directory.js';
 import { InfoLog } from './info-log.js';
 import { currentManifest, type TableEntry } from './manifest.js';
 import { CURRENT } from './names.js';
-import { type Files, type Verified, VerifiedFiles } from './open-files.js';
+import { type OpenFiles, type VerifiedDatabase, VerifiedFiles } from './open-files.js';
 import { deleteLossMarker, deleteQuarantined, readLoss, repair } from './repair.js';
 import { RunningFiles } from './running-files.js';
 import { hasCode, UnreadableFile } from './unreadable.js';
@@ -39,7 +39,7 @@ export class DataFiles {
    * @returns the database files for direct reading, or undefined if only LevelDB can read them
    * @throws UnreadableFile if repair is impossible, in which case no data was changed
    */
-  async prepare(verified: Promise<Verified> | undefined): Promise<Files | undefined> {
+  async prepare(verified: Promise<VerifiedDatabase> | undefined): Promise<OpenFiles | undefined> {
     await createDirectory(this.directory, 0o700);
     await this.infoLog.beforeOpen();
     try {

@@ -6,7 +6,7 @@ import { type FileHandle, open } from 'node:fs/promises';
 import { limits } from '../../base/limits.js';
 import { openFilesLimit } from '../../base/system/open-files.js';
 import { LogRun } from './log-run.js';
-import { compareKeys, isSameKey, type Run } from './run.js';
+import { compareKeys, isSameKey, type SortedRun } from './sorted-run.js';
 import type { BlockHandle } from './table.js';
 import { TableRun } from './table-run.js';
 import type { LiveFiles } from './verify.js';
@@ -32,7 +32,7 @@ export class DirectFiles {
   private constructor(
     /** Sorted by smallest key, descending. */
     private readonly tables: OpenTable[],
-    private readonly log: Run,
+    private readonly log: SortedRun,
   ) {}
 
   /** Opens verified files. Returns undefined if they cannot be read directly and LevelDB must be used. */
@@ -67,7 +67,7 @@ export class MergingReader {
   /**
    * The sorted inputs (tables and logs) being merged, ordered by their current key and, for equal keys, newest first.
    */
-  private readonly runs: Run[] = [];
+  private readonly runs: SortedRun[] = [];
   private last: Buffer | undefined;
   private pageBytes = 0;
   /** The next table, prefetched while earlier records are being consumed. */
@@ -76,7 +76,7 @@ export class MergingReader {
   /** @param tables sorted by smallest key, descending */
   constructor(
     private readonly tables: OpenTable[],
-    log: Run,
+    log: SortedRun,
     private readonly from: Buffer,
     private readonly to: Buffer,
   ) {
@@ -112,7 +112,7 @@ export class MergingReader {
     return page.length >= PAGE_RECORDS || this.pageBytes >= PAGE_BYTES;
   }
 
-  private begin(run: Run): void {
+  private begin(run: SortedRun): void {
     while (run.next()) {
       if (compareKeys(run.key, this.from) < 0) continue;
       this.runs.unshift(run);
@@ -147,9 +147,9 @@ export class MergingReader {
    */
   private placeFirst(): void {
     const { runs } = this;
-    const run = runs[0] as Run;
+    const run = runs[0] as SortedRun;
     for (let at = 1; at < runs.length; at++) {
-      const other = runs[at] as Run;
+      const other = runs[at] as SortedRun;
       if ((compareKeys(run.key, other.key) || other.sequence - run.sequence) <= 0) return;
       runs[at - 1] = other;
       runs[at] = run;

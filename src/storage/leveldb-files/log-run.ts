@@ -3,7 +3,7 @@
  */
 import { ByteReader } from './bytes.js';
 import { readLogFile } from './log-file.js';
-import { compareKeys, type Run } from './run.js';
+import { compareKeys, type SortedRun } from './sorted-run.js';
 import { UnreadableFile } from './unreadable.js';
 import { BATCH_HEADER_BYTES } from './write-ahead.js';
 
@@ -11,9 +11,9 @@ const DELETED = 0;
 const PUT = 1;
 const NOTHING = Buffer.alloc(0);
 
-export type LogRecord = Omit<Run, 'next'>;
+export type LogRecord = Omit<SortedRun, 'next'>;
 
-export class LogRun implements Run {
+export class LogRun implements SortedRun {
   private at = -1;
 
   private readonly records: readonly LogRecord[];

@@ -28,7 +28,7 @@ export function numberOf(kind: FileKind, name: string): number | undefined {
 }
 
 /** Returns the names of one kind, keyed by file number in ascending order. */
-export function numbered(kind: FileKind, names: readonly string[]): ReadonlyMap<number, string> {
+export function filesByNumber(kind: FileKind, names: readonly string[]): ReadonlyMap<number, string> {
   const found: [number, string][] = [];
   for (const name of names) {
     const number = numberOf(kind, name);

@@ -16,25 +16,25 @@ const FILES_FOR_THREADS = 32;
 const TRIES = 5;
 
 /** Open database files. They can be scanned only once. */
-export interface Files {
+export interface OpenFiles {
   scan(from: Buffer, to: Buffer): Scan<StartupPage>;
   close(): Promise<void>;
 }
 
 /** Database files that were verified before LevelDB opened them. */
-export interface Verified {
+export interface VerifiedDatabase {
   /**
    * Returns the open files, verifying them again if they have changed, or undefined if only LevelDB can read them. Call
    * it only once.
    */
-  take(): Promise<Files | undefined>;
+  take(): Promise<OpenFiles | undefined>;
 }
 
-export class VerifiedFiles implements Verified {
+export class VerifiedFiles implements VerifiedDatabase {
   private constructor(
     private readonly directory: string,
     private readonly state: string,
-    private files: Files | undefined,
+    private files: OpenFiles | undefined,
   ) {}
 
   /** @throws UnreadableFile if a file is missing or corrupt */
@@ -46,7 +46,7 @@ export class VerifiedFiles implements Verified {
     return new VerifiedFiles(directory, state, found);
   }
 
-  async take(): Promise<Files | undefined> {
+  async take(): Promise<OpenFiles | undefined> {
     const { files } = this;
     // Drop the reference: the files use a lot of memory, and the caller may retain this object.
     this.files = undefined;
@@ -73,7 +73,7 @@ export async function readUnchanged<T>(
   }
 }
 
-async function openFiles(directory: string): Promise<Files | undefined> {
+async function openFiles(directory: string): Promise<OpenFiles | undefined> {
   if (hasThreads && (await namesIn(directory)).length >= FILES_FOR_THREADS) {
     try {
       return await ThreadReader.open(directory, machineRange);

@@ -6,7 +6,7 @@ import type { KeyVersion } from '../../core/model/key-version.js';
 import { DecodeError } from '../../wire/proto/decode-error.js';
 import { intactValue } from '../checksum.js';
 import type { DecodedVersions, DiskRecord, StartupPage } from '../disk.js';
-import { GENERATION_BYTES, isOf, Kind, Prefix, versionRefOf } from '../schema.js';
+import { GENERATION_BYTES, isInGeneration, Prefix, RecordKind, versionRefOf } from '../schema.js';
 import { VersionFields, versionOf } from '../version-record.js';
 import type { PackedPage, PackedRecords, PackedVersions } from './reading.js';
 
@@ -93,7 +93,10 @@ function packVersions(page: readonly DiskRecord[]): PackedVersions | undefined {
     numbers[at + field + 1] = end;
   };
   for (const [key, stored] of page) {
-    const ref = isOf(key, Prefix.machine, generation) && key[GENERATION_BYTES] === Kind.version && versionRefOf(key);
+    const ref =
+      isInGeneration(key, Prefix.machine, generation) &&
+      key[GENERATION_BYTES] === RecordKind.version &&
+      versionRefOf(key);
     const value = ref && intactValue(key, stored);
     if (!value || !isReadable(value)) return undefined;
     numbers[at + Field.revision] = ref.revision;

@@ -13,16 +13,16 @@ import { pathsIn } from '../../base/system/volume.js';
 import { nameOf } from './names.js';
 
 /** The size of each table, by file number. */
-export type Tables = ReadonlyMap<number, number>;
+export type TableSizes = ReadonlyMap<number, number>;
 
 /** The tables that were live when a read started. Its iterator keeps all of them, even those outside its range. */
 export interface Pin {
-  readonly tables: Tables;
+  readonly tables: TableSizes;
 }
 
 interface Database {
   /** Returns undefined once the database is closing. */
-  liveTables(): Tables | undefined;
+  liveTables(): TableSizes | undefined;
   /** Makes LevelDB delete its obsolete files. */
   flush(): Promise<void>;
 }

@@ -5,7 +5,7 @@ import { present } from '../../base/assert.js';
 import { errorMessage } from '../../base/thrown.js';
 import { DirectFiles, type MergingReader } from './direct-reader.js';
 import { pack, partsOf, sizeOf } from './packing.js';
-import { AHEAD_BYTES, type ConsumedBytes, type Failure, type Task, type Verdict } from './reading.js';
+import { AHEAD_BYTES, type ConsumedBytes, type WorkerFailure, type WorkerTask, type WorkerVerdict } from './reading.js';
 import { UnreadableFile } from './unreadable.js';
 import { verifyFiles } from './verify.js';
 
@@ -13,15 +13,15 @@ const port = present(parentPort, 'this module must run in a worker thread');
 let ahead = 0;
 
 // The bundle's chunks are scripts, which cannot use top-level await.
-open(workerData as Task)
+open(workerData as WorkerTask)
   .then((records) => records && read(records))
   .catch((error: unknown) => port.postMessage(failureOf(error)));
 
-async function open({ directory, share, range }: Task): Promise<MergingReader | undefined> {
+async function open({ directory, share, range }: WorkerTask): Promise<MergingReader | undefined> {
   const live = await verifyFiles(directory, share);
   const [from, to] = range?.map((key) => Buffer.from(key)) ?? [];
   const files = from && to && (await DirectFiles.open(live, from, to));
-  const verdict: Verdict = { readable: range ? files !== undefined : live.plain };
+  const verdict: WorkerVerdict = { readable: range ? files !== undefined : live.plain };
   port.postMessage(verdict);
   return from && to && files?.scan(from, to);
 }
@@ -43,7 +43,7 @@ async function read(records: MergingReader): Promise<void> {
   }
 }
 
-function failureOf(error: unknown): Failure {
+function failureOf(error: unknown): WorkerFailure {
   const code = error instanceof Error && 'code' in error && typeof error.code === 'string' ? error.code : undefined;
   return {
     failed: errorMessage(error),

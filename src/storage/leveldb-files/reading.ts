@@ -1,16 +1,16 @@
 /** The messages between the main thread and the worker threads that read LevelDB's files (reading-thread.ts). */
-import type { Share } from './verify.js';
+import type { WorkerShare } from './verify.js';
 
 /** A worker's input. The worker verifies its share of the files and opens the ones that overlap the range. */
-export interface Task {
+export interface WorkerTask {
   readonly directory: string;
-  readonly share: Share;
+  readonly share: WorkerShare;
   /** The key range to read, or undefined if the worker only verifies. */
   readonly range: readonly [from: Uint8Array, to: Uint8Array] | undefined;
 }
 
 /** A worker's first message, unless it fails. If `readable` is false, the range must be read through LevelDB. */
-export interface Verdict {
+export interface WorkerVerdict {
   readonly readable: boolean;
 }
 
@@ -22,7 +22,7 @@ export type ConsumedBytes = number;
 export const AHEAD_BYTES = 32 * 1024 * 1024;
 
 /** A worker's final message if it fails. */
-export interface Failure {
+export interface WorkerFailure {
   readonly failed: string;
   /** True if a file is missing or corrupt. */
   readonly unreadable: boolean;

@@ -9,7 +9,7 @@ import { syncDirectory } from '../../base/system/sync-directory.js';
 import { HardLinks } from './hard-links.js';
 import { readLogFile } from './log-file.js';
 import { currentManifest, type Manifest, readManifestFile } from './manifest.js';
-import { CURRENT, nameOf, numbered } from './names.js';
+import { CURRENT, filesByNumber, nameOf } from './names.js';
 import { readMarker, SYNC_MARKER } from './synced-lengths.js';
 import { hasCode, isMissing, UnreadableFile } from './unreadable.js';
 import { filesOf, liveTables, verifyTables } from './verify.js';
@@ -40,7 +40,7 @@ export async function planRepair(directory: string): Promise<RepairPlan> {
   const links = new HardLinks(directory);
   const [names, linked] = [await readdir(directory), await links.list()];
   const tables = filesOf(directory, 'table', names);
-  const allLogs = numbered('log', [...new Set([...names, ...linked])]);
+  const allLogs = filesByNumber('log', [...new Set([...names, ...linked])]);
   const found = await findManifest(directory, names, { tables, logs: allLogs });
   const { manifest } = found;
   const restorable: string[] = [];
@@ -145,12 +145,12 @@ async function findManifest(
 }
 
 function newest(manifests: readonly string[]): string | undefined {
-  return [...numbered('manifest', manifests).values()].at(-1);
+  return [...filesByNumber('manifest', manifests).values()].at(-1);
 }
 
 /** Returns the newest complete manifest. There can be two if LevelDB was killed before it deleted the old one. */
 async function newestComplete(directory: string, names: readonly string[]): Promise<string | undefined> {
-  for (const name of [...numbered('manifest', names).values()].reverse()) {
+  for (const name of [...filesByNumber('manifest', names).values()].reverse()) {
     const manifest = await readManifestFile(path.join(directory, name)).catch((error: unknown) => {
       if (!(error instanceof UnreadableFile)) throw error;
     });
@@ -186,7 +186,7 @@ async function quarantineLog(directory: string, log: number, keep: number | unde
  * Quarantines the tables that the manifest does not list. LevelDB would delete them, but they may help after data loss.
  */
 async function keepUnlisted(directory: string, { tables }: Manifest): Promise<void> {
-  for (const [number, name] of numbered('table', await readdir(directory)))
+  for (const [number, name] of filesByNumber('table', await readdir(directory)))
     if (!tables.has(number)) await copyToQuarantine(directory, name, name);
 }
 

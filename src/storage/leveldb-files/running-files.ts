@@ -6,7 +6,7 @@ import { HardLinks } from './hard-links.js';
 import { readLogFile } from './log-file.js';
 import { currentManifest, type Manifest, ManifestReader } from './manifest.js';
 import { ManifestCopy } from './manifest-copy.js';
-import { CURRENT, nameOf, numbered } from './names.js';
+import { CURRENT, filesByNumber, nameOf } from './names.js';
 import { SyncMarker } from './sync-marker.js';
 import { isMissing, UnreadableFile } from './unreadable.js';
 
@@ -78,7 +78,7 @@ export class RunningFiles {
       if (await this.manifestCopy.follow()) this.hasRestoredManifest = true;
       await this.removeCopiedLinks();
     }
-    return numbered('log', await this.links.list()).size;
+    return filesByNumber('log', await this.links.list()).size;
   }
 
   /** Removes a log's hard link only once the manifest copy also shows that the log is obsolete. */
@@ -108,7 +108,7 @@ export class RunningFiles {
    * @param names the directory listing. It must predate reading the manifest, so that obsolete tables are not reported.
    */
   private async checkTables(names: readonly string[]): Promise<void> {
-    const there = numbered('table', names);
+    const there = filesByNumber('table', names);
     for (const table of [...(await this.manifest.read()).tables.keys()]) {
       if (there.has(table)) continue;
       const name = nameOf('table', table);
@@ -143,8 +143,8 @@ export class RunningFiles {
 
   private async removeStaleLinks(manifest: Manifest): Promise<void> {
     const names = await this.links.list();
-    for (const [log, name] of numbered('log', names)) if (!manifest.isLive(log)) await this.links.remove(name);
-    for (const name of numbered('manifest', names).values())
+    for (const [log, name] of filesByNumber('log', names)) if (!manifest.isLive(log)) await this.links.remove(name);
+    for (const name of filesByNumber('manifest', names).values())
       if (name !== this.manifestName) await this.links.remove(name);
   }
 }

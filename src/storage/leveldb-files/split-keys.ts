@@ -13,7 +13,7 @@ import { withLock } from '../../base/system/directory-lock.js';
 import { type LogRecord, LogRun } from './log-run.js';
 import { currentManifest } from './manifest.js';
 import { CURRENT } from './names.js';
-import type { Run } from './run.js';
+import type { SortedRun } from './sorted-run.js';
 import { TableRun } from './table-run.js';
 import { type LiveFiles, type LiveTable, verifyFiles } from './verify.js';
 
@@ -64,7 +64,7 @@ async function newestRecords(names: ReadonlySet<string>, { logs, tables }: LiveF
   const [first, last] = [keys[0], keys.at(-1)];
   if (!first || !last) return [];
   const newest = new Map<string, LogRecord>();
-  const search = (run: Run): void => {
+  const search = (run: SortedRun): void => {
     while (run.next()) {
       const { key, value, sequence, deleted } = run;
       const name = key.toString('latin1');
@@ -81,6 +81,6 @@ function overlaps({ smallest, largest }: LiveTable, first: Buffer, last: Buffer)
   return smallest.compare(last) <= 0 && largest.compare(first) >= 0;
 }
 
-async function runOf({ file }: LiveTable): Promise<Run> {
+async function runOf({ file }: LiveTable): Promise<SortedRun> {
   return new TableRun(await readFile(file));
 }

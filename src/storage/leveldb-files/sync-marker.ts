@@ -9,7 +9,7 @@ import path from 'node:path';
 import { Serial } from '../../base/async/serial.js';
 import { syncDirectory } from '../../base/system/sync-directory.js';
 import type { HardLinks } from './hard-links.js';
-import { nameOf, numbered } from './names.js';
+import { filesByNumber, nameOf } from './names.js';
 import { MARKER_BYTES, SYNC_MARKER, type SyncedLog, writeMarker } from './synced-lengths.js';
 import { isMissing } from './unreadable.js';
 
@@ -148,7 +148,7 @@ function openLog(file: string): Promise<FileHandle> {
 }
 
 async function logsIn(directory: string): Promise<ReadonlyMap<number, string>> {
-  return numbered('log', await readdir(directory));
+  return filesByNumber('log', await readdir(directory));
 }
 
 /** Opens the marker file. A new file is synced once, so that later in-place writes are sufficient. */

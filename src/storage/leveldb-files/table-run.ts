@@ -1,12 +1,12 @@
 /** Iterates over the records of an uncompressed table. It does not verify block checksums. */
 import { KEY_TRAILER_BYTES } from './manifest.js';
-import type { Run } from './run.js';
+import type { SortedRun } from './sorted-run.js';
 import { type BlockHandle, recordBlocks, recordsEnd, UNCOMPRESSED } from './table.js';
 import { UnreadableFile } from './unreadable.js';
 
 const DELETED = 0;
 
-export class TableRun implements Run {
+export class TableRun implements SortedRun {
   key: Buffer = Buffer.alloc(0);
   deleted = false;
   private nextBlock = 0;

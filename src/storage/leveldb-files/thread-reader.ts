@@ -5,8 +5,8 @@ import { fileURLToPath } from 'node:url';
 import { Worker } from 'node:worker_threads';
 import type { Scan, StartupPage } from '../disk.js';
 import { sizeOf, unpack } from './packing.js';
-import type { ConsumedBytes, Failure, PackedPage, Task, Verdict } from './reading.js';
-import { compareKeys } from './run.js';
+import type { ConsumedBytes, PackedPage, WorkerFailure, WorkerTask, WorkerVerdict } from './reading.js';
+import { compareKeys } from './sorted-run.js';
 import { UnreadableFile } from './unreadable.js';
 
 const program = new URL('./reading-thread.js', import.meta.url);
@@ -28,7 +28,7 @@ export class ThreadReader {
     try {
       for (let first = 0; first < THREADS; first++)
         threads.push(new Thread({ directory, share: { first, of: THREADS }, range: first === 0 ? range : undefined }));
-      const verdicts = await Promise.all(threads.map((thread) => thread.receive() as Promise<Verdict>));
+      const verdicts = await Promise.all(threads.map((thread) => thread.receive() as Promise<WorkerVerdict>));
       if (verdicts.every(({ readable }) => readable)) reader = new ThreadReader(threads.shift() as Thread);
       return reader;
     } finally {
@@ -72,13 +72,13 @@ function since(from: Buffer, page: StartupPage): StartupPage {
 
 class Thread {
   private readonly worker: Worker;
-  private readonly messages: (Verdict | PackedPage)[] = [];
+  private readonly messages: (WorkerVerdict | PackedPage)[] = [];
   private failure: Error | undefined;
   private wake: () => void = () => {};
 
-  constructor(task: Task) {
+  constructor(task: WorkerTask) {
     this.worker = new Worker(program, { workerData: task });
-    this.worker.on('message', (receive: Verdict | PackedPage | Failure) => {
+    this.worker.on('message', (receive: WorkerVerdict | PackedPage | WorkerFailure) => {
       if ('failed' in receive) this.fail(errorOf(receive));
       else this.messages.push(receive);
       this.wake();
@@ -95,7 +95,7 @@ class Thread {
   }
 
   /** Returns the next message. Calls must not overlap. */
-  async receive(): Promise<Verdict | PackedPage> {
+  async receive(): Promise<WorkerVerdict | PackedPage> {
     for (;;) {
       const receive = this.messages.shift();
       if (receive) return receive;
@@ -117,6 +117,6 @@ class Thread {
   }
 }
 
-function errorOf({ failed, unreadable, code }: Failure): Error {
+function errorOf({ failed, unreadable, code }: WorkerFailure): Error {
   return unreadable ? new UnreadableFile(failed) : Object.assign(new Error(failed), { code });
 }

@@ -8,7 +8,7 @@ import { readdir } from 'node:fs/promises';
 import path from 'node:path';
 import { HardLinks } from './hard-links.js';
 import { type Manifest, readManifest, type TableEntry } from './manifest.js';
-import { CURRENT, type FileKind, nameOf, numbered } from './names.js';
+import { CURRENT, type FileKind, filesByNumber, nameOf } from './names.js';
 import { readMarker } from './synced-lengths.js';
 import { verifyTable } from './table.js';
 import { UnreadableFile } from './unreadable.js';
@@ -28,7 +28,7 @@ export interface LiveTable extends TableEntry {
 }
 
 /** One worker's share of the tables to verify: every `of`th table, starting at `first`. */
-export interface Share {
+export interface WorkerShare {
   readonly first: number;
   readonly of: number;
 }
@@ -40,7 +40,7 @@ const TABLES_AT_ONCE = 4;
  * @throws UnreadableFile if a file is missing or corrupt, or if LevelDB would replay records that follow a torn write.
  * A torn write at the very end of the logs is not corruption, because it was never synced.
  */
-export async function verifyFiles(directory: string, share: Share = { first: 0, of: 1 }): Promise<LiveFiles> {
+export async function verifyFiles(directory: string, share: WorkerShare = { first: 0, of: 1 }): Promise<LiveFiles> {
   // Read the sync marker before the write-ahead logs. The logs can only grow in between, so they never look truncated.
   const synced = await readMarker(directory);
   const manifest = await readManifest(directory);
@@ -64,7 +64,7 @@ export async function verifyFiles(directory: string, share: Share = { first: 0, 
  * and delete the other files. A lone first manifest from an interrupted creation does not count.
  */
 export function holdsDatabase(names: readonly string[]): boolean {
-  const ofKind = (kind: FileKind): number[] => [...numbered(kind, names).keys()];
+  const ofKind = (kind: FileKind): number[] => [...filesByNumber(kind, names).keys()];
   const some =
     ofKind('log').length > 0 || ofKind('table').length > 0 || ofKind('manifest').some((number) => number > 1);
   return some || names.includes(CURRENT) || names.includes(HardLinks.folder);
@@ -72,7 +72,7 @@ export function holdsDatabase(names: readonly string[]): boolean {
 
 /** Returns the paths of one kind of file, keyed by file number in ascending order. */
 export function filesOf(directory: string, kind: FileKind, names: readonly string[]): ReadonlyMap<number, string> {
-  return new Map([...numbered(kind, names)].map(([number, name]) => [number, path.join(directory, name)]));
+  return new Map([...filesByNumber(kind, names)].map(([number, name]) => [number, path.join(directory, name)]));
 }
 
 /**
@@ -91,7 +91,10 @@ export function liveTables({ tables }: Manifest, files: ReadonlyMap<number, stri
  * Returns true if none of the tables is compressed.
  * @throws UnreadableFile
  */
-export async function verifyTables(tables: readonly LiveTable[], share: Share = { first: 0, of: 1 }): Promise<boolean> {
+export async function verifyTables(
+  tables: readonly LiveTable[],
+  share: WorkerShare = { first: 0, of: 1 },
+): Promise<boolean> {
   let plain = true;
   const due = tables.filter((_, at) => at % share.of === share.first).values();
   const verifyInTurn = async (): Promise<void> => {

@@ -9,9 +9,9 @@ const before = `
   message Paint { string name = 1; oneof by { int64 weight = 2; } }
   service Shop { rpc Buy(Paint) returns (stream Paint); }`;
 
-/** Returns the breaking changes from `before` to `after` in the given package. */
-function breaks(packageName: string, after: string): string[] {
-  const [was, is] = [before, after].map((text) => {
+/** Returns the breaking changes from `released` to `after` in the given package. */
+function breaks(packageName: string, after: string, released = before): string[] {
+  const [was, is] = [released, after].map((text) => {
     const directory = mkdtempSync(path.join(tmpdir(), 'quorate-proto-'));
     writeFileSync(path.join(directory, 'a.proto'), `syntax = "proto3"; package ${packageName}; ${text}`);
     const shapes = shapesOf(directory);
@@ -50,5 +50,39 @@ describe('breaksIn', () => {
     const renamed = before.replace('string name', 'string title').replace('BLUE', 'AZURE');
     expect(breaks('shop.v1', renamed)).toEqual(['Color BLUE is gone', 'Paint field 1 is called title, not name']);
     expect(breaks('quorate.internal', renamed)).toEqual([]);
+  });
+});
+
+describe('a renamed internal message', () => {
+  const released = `
+    message Run { uint64 member = 1; repeated bytes commands = 4; }
+    message Batch { repeated Run runs = 2; }
+    service Peer { rpc Exchange(stream Run) returns (Batch); }`;
+  const renamed = released.replaceAll('Run', 'CommandRun');
+
+  it('is compatible if it keeps its structure', () => {
+    expect(breaks('quorate.internal', renamed, released)).toEqual([]);
+    expect(breaks('quorate.v1', renamed, released)).toContain('Run is gone');
+  });
+
+  it.each([
+    ['another field number', 'member = 1', 'member = 2', 'CommandRun field member = 1 is gone'],
+    ['another field type', 'uint64', 'fixed64', 'CommandRun field member = 1 is a fixed64, not a uint64'],
+    [
+      'a field that is no longer repeated',
+      'repeated bytes',
+      'bytes',
+      'CommandRun field commands = 4 is a bytes, not a repeated bytes',
+    ],
+    [
+      'a field that became optional',
+      'uint64',
+      'optional uint64',
+      'CommandRun field member is in oneof "_member", not ""',
+    ],
+    ['another method path', 'Exchange', 'Send', 'Peer Exchange is gone'],
+    ['a name that is not listed', 'CommandRun', 'Commands', 'CommandRun is gone'],
+  ])('is reported with %s', (_, from, to, found) => {
+    expect(breaks('quorate.internal', renamed.replaceAll(from, to), released)).toContain(found);
   });
 });

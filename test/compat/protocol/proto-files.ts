@@ -13,7 +13,34 @@ type Shape =
   | { readonly kind: 'message'; readonly fields: ReadonlyMap<string, Field> }
   | { readonly kind: 'service' | 'enum'; readonly names: ReadonlyMap<string, string> };
 
-/** Returns the shape of every service, message and enum by its full name. */
+/**
+ * The internal messages that were renamed after a release, by their released name. Names are not sent or stored, but many
+ * messages travel in a `bytes` field, so nothing else says which one must keep the structure of which.
+ */
+const renamedMessages: Readonly<Record<string, string>> = {
+  Boots: 'BootRecord',
+  BulkRefused: 'BulkFailure',
+  Change: 'ChangeMessage',
+  ChangeAnswer: 'ChangeResponse',
+  Clock: 'ClockMessage',
+  Contents: 'HashCheckMessage',
+  ContentsQuery: 'HashCheckRequest',
+  ContentsState: 'HashCheckResponse',
+  Disk: 'StatusReportMessage',
+  DiskReport: 'StatusReport',
+  History: 'HistoryMessage',
+  Inquiry: 'PeerQueryMessage',
+  Overload: 'OverloadMessage',
+  Run: 'CommandRun',
+  Subscribers: 'SubscribersMessage',
+};
+
+/** Returns a full name, with the current name in place of that of a renamed message. */
+function currentNameOf({ fullName }: protobuf.ReflectionObject): string {
+  return fullName.replace(/(?<=^\.quorate\.internal\.)\w+/, (name) => renamedMessages[name] ?? name);
+}
+
+/** Returns the shape of every service, message and enum by its current full name. */
 export function shapesOf(directory: string): Map<string, Shape> {
   const root = new protobuf.Root();
   const resolve = root.resolvePath.bind(root);
@@ -24,7 +51,7 @@ export function shapesOf(directory: string): Map<string, Shape> {
   const shapes = new Map<string, Shape>();
   const visit = (node: protobuf.ReflectionObject) => {
     const shape = shapeOf(node);
-    const name = node.fullName.slice(1);
+    const name = (node instanceof protobuf.Service ? node.fullName : currentNameOf(node)).slice(1);
     if (shape && !name.startsWith('google.protobuf')) shapes.set(name, shape);
     if (node instanceof protobuf.Namespace) for (const nested of node.nestedArray) visit(nested);
   };
@@ -43,19 +70,20 @@ function shapeOf(node: protobuf.ReflectionObject): Shape | undefined {
 }
 
 function signatureOf(method: protobuf.Method): string {
-  const request = `${method.requestStream ? 'stream ' : ''}${method.resolvedRequestType?.fullName}`;
-  return `${request} -> ${method.responseStream ? 'stream ' : ''}${method.resolvedResponseType?.fullName}`;
+  const side = (type: protobuf.Type | null, isStream = false) =>
+    `${isStream ? 'stream ' : ''}${type && currentNameOf(type)}`;
+  return `${side(method.resolvedRequestType, method.requestStream)} -> ${side(method.resolvedResponseType, method.responseStream)}`;
 }
 
 function fieldOf(field: protobuf.Field): Field {
   const key = field instanceof protobuf.MapField ? `map by ${field.keyType} of ` : '';
-  const type = `${key}${field.repeated ? 'repeated ' : ''}${field.resolvedType?.fullName ?? field.type}`;
+  const type = `${key}${field.repeated ? 'repeated ' : ''}${field.resolvedType ? currentNameOf(field.resolvedType) : field.type}`;
   return { name: field.name, type, oneof: field.partOf?.name ?? '' };
 }
 
 /**
- * Lists the breaking changes to one shape. Internal messages may be renamed, because only numbers and types are sent or
- * stored.
+ * Lists the breaking changes to one shape. Internal fields and enum values may be renamed, because only their numbers,
+ * types and labels are sent or stored.
  */
 export function breaksIn(name: string, before: Shape, after: Shape | undefined): string[] {
   const namesCount = !name.startsWith('quorate.internal');
@@ -81,7 +109,8 @@ function fieldBreaks(
     const found: string[] = [];
     if (is.type !== was.type) found.push(`field ${was.name} = ${number} is a ${is.type}, not a ${was.type}`);
     if (namesCount && is.name !== was.name) found.push(`field ${number} is called ${is.name}, not ${was.name}`);
-    if (namesCount && is.oneof !== was.oneof)
+    // An optional field is in a oneof of its own. Either way, the field is then sent even with its default value.
+    if (namesCount ? is.oneof !== was.oneof : !is.oneof !== !was.oneof)
       found.push(`field ${was.name} is in oneof "${is.oneof}", not "${was.oneof}"`);
     return found;
   });

@@ -2,11 +2,11 @@
 import { assert, present } from '../../../src/base/assert.js';
 import { clusterTime, index, type MemberId, term } from '../../../src/base/ids.js';
 import { limits } from '../../../src/base/limits.js';
-import type { Batch, Request } from '../../../src/core/machine/batch.js';
+import type { Batch, CommandRequest } from '../../../src/core/machine/batch.js';
 import type { Bounds } from '../../../src/core/machine/bounds.js';
 import type { Command } from '../../../src/core/machine/commands/all.js';
 import { StateMachine } from '../../../src/core/machine/state-machine.js';
-import type { Applied, ErrorResult, Outcome, Result } from '../../../src/core/machine/types.js';
+import type { ApplyResult, ErrorResult, Outcome, Result } from '../../../src/core/machine/types.js';
 import { checkEntry } from '../../support/machine-invariants.js';
 import { MemoryReader } from './memory-reader.js';
 
@@ -15,7 +15,7 @@ export const WALL = 1_700_000_000_000;
 export const SELF = 7 as MemberId;
 
 /** Builds the next batch for `machine`, with one run of requests from another member. */
-export function batchFor(machine: StateMachine, requests: readonly Request[], member = 3 as MemberId): Batch {
+export function batchFor(machine: StateMachine, requests: readonly CommandRequest[], member = 3 as MemberId): Batch {
   const firstSequence = (machine.originState(member)?.lastSequence ?? 0) + 1;
   const run = { member, incarnation: 1, firstSequence, requests };
   return { index: index(machine.appliedIndex + 1), term: term(1), clock: machine.clock, wallMs: 0, runs: [run] };
@@ -32,7 +32,7 @@ export class Driver {
   /** How long cluster time has stood still, as it does without a quorum. */
   outageMs = 0;
   /** The effects of the last batch. */
-  last: Applied | undefined;
+  last: ApplyResult | undefined;
   private sequence = 0;
 
   /** @param cacheBytes the value cache size; with 0, every value is read from storage */
@@ -47,7 +47,7 @@ export class Driver {
   }
 
   /** Applies the batch and makes its writes readable. */
-  apply(batch: Batch): Applied {
+  apply(batch: Batch): ApplyResult {
     const applied = this.machine.apply(batch, (member) => member === SELF);
     checkEntry(this.machine, applied, this.last?.meta);
     this.storage.feed(applied.writes);
@@ -57,7 +57,7 @@ export class Driver {
   }
 
   /** Applies the requests as one batch that originates on this member. */
-  requests(requests: readonly Request[]): Outcome[] {
+  requests(requests: readonly CommandRequest[]): Outcome[] {
     const run = { member: SELF, incarnation: 1, firstSequence: this.sequence + 1, requests };
     this.sequence += requests.length;
     const applied = this.apply({
@@ -95,7 +95,7 @@ export class Driver {
   }
 
   /** Advances the cluster clock to `ms` by applying an empty batch. */
-  advance(ms: number): Applied {
+  advance(ms: number): ApplyResult {
     this.clock = ms;
     this.requests([]);
     return present(this.last, 'a batch was applied');

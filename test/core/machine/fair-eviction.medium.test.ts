@@ -4,7 +4,7 @@ import { present } from '../../../src/base/assert.js';
 import { MEMBER } from '../../../src/base/ids.js';
 import { since } from '../../../src/base/levels.js';
 import { limits } from '../../../src/base/limits.js';
-import type { Request } from '../../../src/core/machine/batch.js';
+import type { CommandRequest } from '../../../src/core/machine/batch.js';
 import type { Bounds } from '../../../src/core/machine/bounds.js';
 import type { Command } from '../../../src/core/machine/commands/all.js';
 import type { AuthChange } from '../../../src/core/machine/commands/change-auth.js';
@@ -18,7 +18,7 @@ function start(bounds: Partial<Bounds>, level: number = since.fairEviction, hasU
   const driver = new Driver(0, { ...limits, ...bounds });
   driver.level = level;
   driver.advance(0);
-  const apply = (request: Request) => {
+  const apply = (request: CommandRequest) => {
     const restarted = driver.rebuilt();
     const batch = batchFor(driver.machine, [request]);
     const copied = restarted.apply(batch, () => true);

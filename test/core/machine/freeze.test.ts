@@ -1,7 +1,7 @@
 import { beforeEach, expect, it } from 'vitest';
 import { since } from '../../../src/base/levels.js';
 import type { Command } from '../../../src/core/machine/commands/all.js';
-import type { Terms } from '../../../src/core/model/proposal.js';
+import type { ProposalTerms } from '../../../src/core/model/proposal.js';
 import { isSuspended } from '../../../src/core/model/releases/release.js';
 import { publish, putService, rollback } from './builders.js';
 import { WALL } from './driver.js';
@@ -16,7 +16,7 @@ const freeze: Command = {
 };
 let driver: ReleaseDriver;
 
-function propose(text: string, terms: Partial<Terms> = {}): Command {
+function propose(text: string, terms: Partial<ProposalTerms> = {}): Command {
   return {
     ...publish(changes({ a: text })),
     kind: 'propose',

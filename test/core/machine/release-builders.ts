@@ -6,7 +6,7 @@ import type { ReleaseBeginCommand } from '../../../src/core/machine/commands/rel
 import type { ReleaseJudgeCommand } from '../../../src/core/machine/commands/release-judge.js';
 import type { ReleaseMoveCommand } from '../../../src/core/machine/commands/release-move.js';
 import type { ConfigChange } from '../../../src/core/model/publication.js';
-import type { Action, Counts, Decision } from '../../../src/core/model/releases/analysis.js';
+import type { Action, ConsumerCounts, Decision } from '../../../src/core/model/releases/analysis.js';
 import type { Evidence } from '../../../src/core/model/releases/legacy-analysis.js';
 import type { Release, Step } from '../../../src/core/model/releases/release.js';
 import type { ReleasePlan } from '../../../src/core/model/releases/rollout.js';
@@ -51,7 +51,11 @@ export function move(id: number, to: ReleaseMoveCommand['move'], ifStep = 0): Re
 }
 
 /** Defaults to one canary and three baseline consumers. */
-export function evidence(chosen: Partial<Counts> = {}, rest: Partial<Counts> = {}, doubt = ''): Evidence {
+export function evidence(
+  chosen: Partial<ConsumerCounts> = {},
+  rest: Partial<ConsumerCounts> = {},
+  doubt = '',
+): Evidence {
   const none = { failing: 0, unchecked: 0, refused: 0, calls: 0, errors: 0 };
   const counts = { chosen: { ...none, consumers: 1, ...chosen }, rest: { ...none, consumers: 3, ...rest } };
   return { ...counts, failure: 'NOT_SERVING', refusal: 'too small', doubt, leastMs: 0 };

@@ -1,7 +1,7 @@
 /** A member's simulated disk. Writes are ordered, atomic and take time; a crash loses the incomplete ones. */
 import { assert } from '../../../src/base/assert.js';
 import type { Index, MemberId, Term } from '../../../src/base/ids.js';
-import type { Entry, HardState, Membership, Restored, SnapshotMeta } from '../../../src/core/raft/types.js';
+import type { Entry, HardState, Membership, RestoredState, SnapshotMeta } from '../../../src/core/raft/types.js';
 
 /** The simulated state machine, which is a chained hash of the applied entries. */
 export interface MachineState {
@@ -115,7 +115,7 @@ export class SimDisk {
   }
 
   /** Returns the state loaded at startup. The log tail has `spare` more entries than required. */
-  restored(spare: number): Restored {
+  restored(spare: number): RestoredState {
     const { hardState, start, machine, lastIndex, lastTerm } = this;
     const settled = Math.max(hardState.commit, machine.applied, start.index);
     const tail = this.entries.slice(Math.max(0, settled - start.index - spare));

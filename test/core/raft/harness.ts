@@ -10,7 +10,7 @@ import type {
   RaftMessage,
   RaftOptions,
   Ready,
-  Restored,
+  RestoredState,
   SnapshotMeta,
 } from '../../../src/core/raft/types.js';
 import { checkState } from '../../support/raft-invariants.js';
@@ -75,7 +75,7 @@ export class TestNode {
     const start = setup.start ?? meta(0, 0, membership);
     this.log = setup.log ?? [];
     const last = this.log[this.log.length - 1] ?? start;
-    const restored: Restored = {
+    const restored: RestoredState = {
       hardState: {
         term: inTerm(setup.term ?? last.term),
         votedFor: setup.votedFor === undefined ? undefined : id(setup.votedFor),

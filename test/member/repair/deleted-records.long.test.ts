@@ -6,7 +6,7 @@ import { afterAll, expect, test } from 'vitest';
 import { ExitCode } from '../../../src/base/errors.js';
 import { writeSnapshot } from '../../../src/member/backup/write.js';
 import { loadSettings } from '../../../src/member/settings/settings.js';
-import { GENERATION_BYTES, Kind, machineRange } from '../../../src/storage/schema.js';
+import { GENERATION_BYTES, machineRange, RecordKind } from '../../../src/storage/schema.js';
 import { runCli } from '../../cli/run-cli.js';
 import { compact, del, grant, leaseId, put, revoke } from '../../core/machine/builders.js';
 import { Directories, levelStore, withRaw } from '../../storage/directories.js';
@@ -34,7 +34,7 @@ async function hit(isLogTrimmed: boolean): Promise<string> {
   let versions: [Buffer, Buffer][] = [];
   await withRaw(directory, async (db) => {
     const records = await db.iterator({ gte: machineRange[0], lt: machineRange[1] }).all();
-    versions = records.filter(([key]) => key[GENERATION_BYTES] === Kind.version);
+    versions = records.filter(([key]) => key[GENERATION_BYTES] === RecordKind.version);
   });
   const member = await SingleMember.open(directory);
   await removeKeys(member);

@@ -6,7 +6,7 @@ import { keyNamed } from '../../../src/protocols/consul/names.js';
 import type { Query } from '../../../src/protocols/consul/queries/blocking.js';
 import { type Requester, SharedResponses } from '../../../src/protocols/consul/queries/shared-responses.js';
 import { maxWokenPerTurn, SharedWatches } from '../../../src/protocols/consul/queries/shared-watches.js';
-import type { Waiting } from '../../../src/replica/types.js';
+import type { RequestHandle } from '../../../src/replica/types.js';
 import { until } from '../../support/until.js';
 import { ConsulApi } from './consul-api.js';
 
@@ -122,7 +122,7 @@ describe('a query that takes several event loop turns', () => {
     const responses = new SharedResponses();
     const runQuery = vi.fn<Query>();
     const ask = () => {
-      const call = { over: false, wait: vi.fn<(waiting: Waiting) => void>(), fail: vi.fn() };
+      const call = { over: false, wait: vi.fn<(waiting: RequestHandle) => void>(), fail: vi.fn() };
       const wake = (): void => responses.find(requester, consul.api.replica.machine);
       const requester = {
         call,

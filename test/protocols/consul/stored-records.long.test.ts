@@ -5,7 +5,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { Key } from '../../../src/base/ids.js';
 import { silentLog } from '../../../src/base/log.js';
 import { prefixRange } from '../../../src/base/ranges.js';
-import { current } from '../../../src/core/machine/kv/range-query.js';
+import { currentVersion } from '../../../src/core/machine/kv/range-query.js';
 import { instanceFromVersion, isUsable } from '../../../src/core/model/instance.js';
 import { recordsIn } from '../../../src/protocols/consul/catalog/index-records.js';
 import { consulRecordProblem, deleteConsulRecord } from '../../../src/protocols/consul/catalog/invalid-records.js';
@@ -66,7 +66,7 @@ function write(change: (txn: RecordTxn) => void): void {
 
 /** Changes the text of a stored record. */
 function edit(key: string, change: (text: string) => string): void {
-  const { value, lease } = current(replica.machine, key as Key) ?? expect.unreachable(key);
+  const { value, lease } = currentVersion(replica.machine, key as Key) ?? expect.unreachable(key);
   write((txn) => txn.put(key as Key, change(Buffer.from(value).toString()), lease));
 }
 

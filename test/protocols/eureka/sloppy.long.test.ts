@@ -4,7 +4,7 @@
  */
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
-import { current } from '../../../src/core/machine/kv/range-query.js';
+import { currentVersion } from '../../../src/core/machine/kv/range-query.js';
 import { instanceKey } from '../../../src/core/model/registry-keys.js';
 import { readInstance } from '../../../src/server/registry/stored-instance.js';
 import { startMember } from './member.js';
@@ -57,7 +57,7 @@ it('lists a program without a port as it registered, and with no port for other 
   expect(await rest.instance('apps/WORKER/a')).toMatchObject({ port });
   expect(await rest.status('PUT apps/WORKER/a')).toBe(200);
   const portOf = (id: string) => {
-    const version = current(replica.machine, instanceKey('default', 'worker', id));
+    const version = currentVersion(replica.machine, instanceKey('default', 'worker', id));
     return version && readInstance(version).port;
   };
   expect([portOf('a'), portOf('b')]).toEqual([0, 8443]);

@@ -6,7 +6,7 @@ import type { MemberId } from '../../../src/base/ids.js';
 import { KNOWN_LEVEL, since } from '../../../src/base/levels.js';
 import { silentLog } from '../../../src/base/log.js';
 import type { BasePath } from '../../../src/base/settings/base-paths.js';
-import { current } from '../../../src/core/machine/kv/range-query.js';
+import { currentVersion } from '../../../src/core/machine/kv/range-query.js';
 import { DISCOVERY_KEY } from '../../../src/core/machine/znodes/discovery/paths.js';
 import { instanceFromVersion } from '../../../src/core/model/instance.js';
 import { statusName } from '../../../src/core/model/instance-status.js';
@@ -493,7 +493,7 @@ describe("the members' settings", () => {
         keeper.check();
         await until('the write is applied', () => replica.waiting === 0);
       }
-      const record = current(replica.machine, DISCOVERY_KEY);
+      const record = currentVersion(replica.machine, DISCOVERY_KEY);
       return record && JSON.parse(Buffer.from(record.value).toString()).paths;
     }
     return { replica, warnings, restart };

@@ -9,12 +9,12 @@ import { ConsistencyCheck } from '../../../src/replica/integrity/consistency-che
 import { corruptAlarms } from '../../../src/replica/integrity/corrupt-alarm.js';
 import type { Difference } from '../../../src/replica/integrity/differences.js';
 import type { ReplicaOptions } from '../../../src/replica/options.js';
-import type { ContentsMessage } from '../../../src/replica/transport/transport.js';
+import type { HashCheckMessage } from '../../../src/replica/transport/transport.js';
 
 const tickMs = 100;
 
 class FakeMember {
-  contents: ConsistencyCheck;
+  consistency: ConsistencyCheck;
   differences: readonly Difference[] = [];
   /** Chain hashes by log index. The last one belongs to the applied index. */
   chain: (string | undefined)[] = ['0'];
@@ -28,14 +28,14 @@ class FakeMember {
     private readonly cluster: FakeCluster,
     readonly id: MemberId,
   ) {
-    this.contents = this.create();
+    this.consistency = this.create();
   }
 
   /** Simulates a process restart. */
   restart(): void {
     this.differences = [];
-    this.contents = this.create();
-    for (const { contents } of this.cluster.members) contents.onConnected(this.id);
+    this.consistency = this.create();
+    for (const { consistency } of this.cluster.members) consistency.onConnected(this.id);
   }
 
   get reported(): string {
@@ -71,7 +71,7 @@ class FakeMember {
       store,
       transport: {
         isConnected: (peer: MemberId) => this.connected && cluster.member(peer).connected,
-        send: (message: ContentsMessage) => cluster.carry(message),
+        send: (message: HashCheckMessage) => cluster.carry(message),
       },
     });
     const { identity, store: given, transport, scheduler, bounds } = options;
@@ -101,7 +101,7 @@ class FakeCluster {
   readonly ids: readonly MemberId[];
   readonly members: FakeMember[];
   /** Called for every message. Returns false to drop it. */
-  passes: (message: ContentsMessage) => boolean = () => true;
+  passes: (message: HashCheckMessage) => boolean = () => true;
 
   constructor(
     size: number,
@@ -128,11 +128,11 @@ class FakeCluster {
     };
   }
 
-  carry(message: ContentsMessage): void {
+  carry(message: HashCheckMessage): void {
     this.sent++;
-    const { connected, silent, contents } = this.member(message.to);
+    const { connected, silent, consistency } = this.member(message.to);
     if (connected && !silent && this.member(message.from).connected && this.passes(message))
-      contents.onMessage(message);
+      consistency.onMessage(message);
   }
 
   /** Applies an entry on all connected members. Each of the given members diverges in its own way. */
@@ -147,7 +147,7 @@ class FakeCluster {
   run(ms: number): void {
     for (const end = this.now + ms; this.now < end; ) {
       this.now += tickMs;
-      for (const { id, connected, contents } of this.members) if (connected) contents.tick(id === this.leader);
+      for (const { id, connected, consistency } of this.members) if (connected) consistency.tick(id === this.leader);
     }
   }
 
@@ -224,7 +224,7 @@ describe('a diverged member', () => {
     cluster.apply();
     cluster.run(soon);
     expect(cluster.reported).toEqual(Array.from({ length: size }, () => reported));
-    expect(cluster.members.map(({ contents }) => contents.differsFromMajority)).toEqual(
+    expect(cluster.members.map(({ consistency }) => consistency.differsFromMajority)).toEqual(
       cluster.ids.map((id) => id === odd),
     );
     expect(cluster.member(2).differences).toMatchObject([{ agreedIndex: 1, index: 3 }]);
@@ -269,7 +269,7 @@ describe('a diverged member', () => {
     cluster.apply(2, 3);
     cluster.run(soon);
     expect(cluster.reported).toEqual(Array.from({ length: 3 }, () => '1:1 2:2 3:3'));
-    expect(cluster.members.some(({ contents }) => contents.differsFromMajority)).toBe(false);
+    expect(cluster.members.some(({ consistency }) => consistency.differsFromMajority)).toBe(false);
     const [alarm, ...others] = corruptAlarms(cluster.member(1).differences, (id) => `n${id}`);
     expect(alarm?.message).toMatch(/no group has a majority: n1 versus n2 versus n3; .*transfer-leader/);
     expect(others.every(({ message }) => message === alarm?.message)).toBe(true);
@@ -321,7 +321,7 @@ describe('the disk comparison', () => {
 
 test('delayed and duplicate messages, and messages from an old leader, have no effect', () => {
   const cluster = new FakeCluster(3);
-  const late: ContentsMessage[] = [];
+  const late: HashCheckMessage[] = [];
   cluster.passes = (message) => late.push(message) > 0;
   cluster.apply(3);
   cluster.run(soon);
@@ -331,7 +331,7 @@ test('delayed and duplicate messages, and messages from an old leader, have no e
   cluster.apply();
   cluster.run(soon);
   expect(cluster.reported).toEqual(['', '', '']);
-  for (const message of late.splice(0)) cluster.member(message.to).contents.onMessage(message);
+  for (const message of late.splice(0)) cluster.member(message.to).consistency.onMessage(message);
   cluster.run(60_000);
   expect(cluster.reported).toEqual(['', '', '']);
 });

@@ -3,7 +3,7 @@ import { afterEach, describe, expect, test } from 'vitest';
 import { limits } from '../../../src/base/limits.js';
 import type { DiskBatch } from '../../../src/storage/disk.js';
 import { RecordBuffer } from '../../../src/storage/record-buffer.js';
-import { begin, versionKey } from '../../../src/storage/schema.js';
+import { beginRecord, versionKey } from '../../../src/storage/schema.js';
 import { writeVersion } from '../../../src/storage/version-record.js';
 import { version } from '../../storage/samples.js';
 import { MemoryCluster, type TestMember, tickMs } from '../harness.js';
@@ -94,7 +94,7 @@ describe('the disk comparison', () => {
     [
       'changed',
       (batch: DiskBatch, record: RecordBuffer) => {
-        begin.version(record, 1, 5, 0);
+        beginRecord.version(record, 1, 5, 0);
         writeVersion(record, version(5));
         record.finish();
         batch.put(record.key, record.value);

@@ -10,7 +10,7 @@ import { LEASE_EXTENSION } from '../../../src/core/machine/bounds.js';
 import type { Command } from '../../../src/core/machine/commands/all.js';
 import type { AuthChange } from '../../../src/core/machine/commands/change-auth.js';
 import type { ProposalMove } from '../../../src/core/machine/commands/proposal-move.js';
-import type { Applied } from '../../../src/core/machine/types.js';
+import type { ApplyResult } from '../../../src/core/machine/types.js';
 import { agentKey, nodeKey } from '../../../src/core/model/agent-record.js';
 import { checkedTargetOf } from '../../../src/core/model/checked-target.js';
 import { message, quoting } from '../../../src/core/model/messages/message.js';
@@ -69,7 +69,7 @@ class Recorder extends ReleaseDriver {
     }
   }
 
-  override apply(batch: Batch): Applied {
+  override apply(batch: Batch): ApplyResult {
     const runs = batch.runs.map(({ requests, ...run }) => ({
       ...run,
       commands: requests.map(({ command, requestId, principal }) => encodeCommand(command, requestId, principal)),
@@ -77,7 +77,7 @@ class Recorder extends ReleaseDriver {
     return this.append('commands', encodeBatch(batch.clock, batch.wallMs, runs, batch.overload, batch.partitioned));
   }
 
-  private append(kind: Entry['kind'], data: Uint8Array): Applied {
+  private append(kind: Entry['kind'], data: Uint8Array): ApplyResult {
     const entry = { index: index(this.log.length + 1), term: term(1), kind, data };
     this.log.push(entry);
     return super.apply(decodeBatch(entry));

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { ClusterId } from '../../../src/base/ids.js';
-import { decide } from '../../../src/replica/membership/change-request.js';
+import { decideMemberChange } from '../../../src/replica/membership/change-request.js';
 import { initialRecords } from '../../../src/replica/membership/members.js';
 import { id, logOf, TestNode, voters } from '../../core/raft/harness.js';
 
@@ -11,7 +11,12 @@ test('a log that an earlier version began without the initial members takes no c
   node.lead();
   expect(node.status).toMatchObject({ role: 'leader', commit: 2 });
   const add = () =>
-    decide(node.raft, 1 as ClusterId, { kind: 'add', ...described('n2'), promote: true, replaces: undefined });
+    decideMemberChange(node.raft, 1 as ClusterId, {
+      kind: 'add',
+      ...described('n2'),
+      promote: true,
+      replaces: undefined,
+    });
   expect(add().refused).toBe('inProgress');
 
   node.raft.changeMembership({ kind: 'bootstrap', records: initialRecords([{ id: id(1), ...described('n1') }]) });

@@ -1,7 +1,7 @@
 import { afterEach, expect, it } from 'vitest';
 import { QuorateError, type Reason } from '../../../src/base/errors.js';
 import type { MemberId } from '../../../src/base/ids.js';
-import type { MemberChange, MemberInfo } from '../../../src/replica/types.js';
+import type { MemberChangeRequest, MemberInfo } from '../../../src/replica/types.js';
 import { MemoryCluster, type TestMember } from '../harness.js';
 
 let cluster: MemoryCluster;
@@ -26,7 +26,7 @@ const bare = { ...newcomer, name: '', clientAddress: '' };
  * Requests a membership change at any member, which forwards it to the leader. Returns the member ID or the error
  * reason.
  */
-async function changed(member: TestMember, change: MemberChange): Promise<MemberId | Reason> {
+async function changed(member: TestMember, change: MemberChangeRequest): Promise<MemberId | Reason> {
   let result: MemberId | Reason | undefined;
   member.running.changeMembership(change, cluster.now + 60_000).then(
     (id) => {

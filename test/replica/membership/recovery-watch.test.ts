@@ -41,7 +41,7 @@ it.each([
 
 it('peers that had lost data count as recovered once they campaign', () => {
   const { watch, refusals, status } = onlyVoter(voters(1, 2, 3));
-  const standing = { bootstrapped: true, recovering: true, knows: 1, format: 1 };
+  const standing = { bootstrapped: true, recovering: true, maxLevel: 1, format: 1 };
   for (const peer of [2, 3]) watch.onConnected(peer as MemberId, standing);
   watch.tick(0, status);
   const lone = new TestNode();

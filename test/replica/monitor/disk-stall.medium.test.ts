@@ -1,6 +1,6 @@
 /** A member whose disk completes no writes is reported, and nothing counts on it until the disk responds again. */
 import { afterEach, describe, expect, test } from 'vitest';
-import type { MemberChange } from '../../../src/replica/types.js';
+import type { MemberChangeRequest } from '../../../src/replica/types.js';
 import { electionTicks, MemoryCluster, type TestMember, tickMs } from '../harness.js';
 
 const ticksIn = (seconds: number): number => (1_000 * seconds) / tickMs;
@@ -49,7 +49,7 @@ async function outcomeOf(request: Promise<unknown>): Promise<string> {
   return outcome;
 }
 
-const change = (wanted: MemberChange) => outcomeOf(leader.running.changeMembership(wanted, cluster.now + 5_000));
+const change = (wanted: MemberChangeRequest) => outcomeOf(leader.running.changeMembership(wanted, cluster.now + 5_000));
 
 test.each([
   ['a follower under load', () => sick, true],

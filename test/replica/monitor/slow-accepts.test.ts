@@ -3,7 +3,7 @@ import { index, type MemberId } from '../../../src/base/ids.js';
 import { since } from '../../../src/base/levels.js';
 import type { Command } from '../../../src/core/machine/commands/all.js';
 import type { RegistryChanges } from '../../../src/core/machine/types.js';
-import { Backlogs } from '../../../src/replica/monitor/backlogs.js';
+import { ListenBacklogs } from '../../../src/replica/monitor/listen-backlogs.js';
 import { SlowAccepts } from '../../../src/replica/monitor/slow-accepts.js';
 import { grant, keepAlive, leaseId, put, register, txn } from '../../core/machine/builders.js';
 
@@ -13,7 +13,7 @@ function setUp(level: number = since.backlogWaits, applied = 1) {
   let now = 500;
   const options = { transport: { send: () => {} }, scheduler: { now: () => now } };
   const overload = { report: vi.fn(), onReport: vi.fn(), calmMs: () => Number.POSITIVE_INFINITY };
-  const backlogs = new Backlogs(self, options, { list: [{ id: self }, { id: other }] });
+  const backlogs = new ListenBacklogs(self, options, { list: [{ id: self }, { id: other }] });
   const machine = () => ({ level, appliedIndex: index(applied) });
   /** Lets one turn of this length pass, and returns the wait that the leader would act on. */
   const turn = (ms: number) => {

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { Stages } from '../../../src/replica/monitor/stages.js';
+import { WriteStages } from '../../../src/replica/monitor/stages.js';
 
 test.for([
   ['no writes', [], 0],
@@ -7,7 +7,7 @@ test.for([
   ['a slow disk', [45, 30, 31], 30],
   ['many writes, some of them slow', [...Array(90).fill(1), ...Array(10).fill(191)], 20],
 ] as const)('the typical sync time of %s', ([, durations, expected]) => {
-  const stages = new Stages(() => 1_000);
+  const stages = new WriteStages(() => 1_000);
   for (const ms of durations) stages.onSynced(1_000 - ms);
   expect(stages.typicalSyncMs).toBe(expected);
 });

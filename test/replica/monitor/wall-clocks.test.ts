@@ -11,7 +11,7 @@ import { newcomer } from '../transport/fixture.js';
  * Creates members with the given clock offsets in minutes. The returned function runs one clock check and returns the
  * members that each one has an alarm about.
  */
-function cluster(minutes: number[], knows = 2) {
+function cluster(minutes: number[], maxLevel = 2) {
   let now = 0;
   const wire: PeerMessage[] = [];
   const transport = { send: (sent: PeerMessage) => void wire.push(sent) };
@@ -19,7 +19,7 @@ function cluster(minutes: number[], knows = 2) {
   const members = list.map(({ id }) => {
     const alarms = new Alarms(silentLog, String);
     const scheduler = { now: () => now, wall: () => 1.8e12 + now + 60_000 * (minutes[id] ?? 0) };
-    const statusOf = (peer: MemberId) => (peer === id ? undefined : { ...newcomer, knows });
+    const statusOf = (peer: MemberId) => (peer === id ? undefined : { ...newcomer, maxLevel });
     const around = { transport: { ...transport, statusOf }, scheduler };
     return { alarms, clocks: new WallClocks(id, around, { list }, alarms) };
   });

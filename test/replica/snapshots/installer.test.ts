@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { keyOfText, NO_LEASE, revision, term } from '../../../src/base/ids.js';
 import { silentLog } from '../../../src/base/log.js';
 import { replicaBounds } from '../../../src/replica/bounds.js';
-import { Installer, loadMachine } from '../../../src/replica/snapshots/installer.js';
+import { loadMachine, SnapshotInstaller } from '../../../src/replica/snapshots/installer.js';
 import type { IncomingSnapshot } from '../../../src/replica/transport/transport.js';
 import { identity, member, start } from '../../storage/samples.js';
 import { MemoryDisk, MemoryStore } from '../../support/memory-store.js';
@@ -11,7 +11,7 @@ import { MemoryDisk, MemoryStore } from '../../support/memory-store.js';
 it('a snapshot from a later term replaces a stalled one', async () => {
   const store = new MemoryStore(new MemoryDisk(), { onFatal: (error) => expect.fail(String(error)) });
   await store.open(identity);
-  const installer = new Installer(store, replicaBounds, silentLog);
+  const installer = new SnapshotInstaller(store, replicaBounds, silentLog);
   const offered: string[] = [];
   const receive = (name: string, of: number, chunks: AsyncIterable<Uint8Array>) => {
     const snapshot: IncomingSnapshot = {

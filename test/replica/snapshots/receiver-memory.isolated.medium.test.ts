@@ -3,7 +3,7 @@ import { term } from '../../../src/base/ids.js';
 import { silentLog } from '../../../src/base/log.js';
 import { noEra } from '../../../src/core/model/era.js';
 import { replicaBounds } from '../../../src/replica/bounds.js';
-import { Installer } from '../../../src/replica/snapshots/installer.js';
+import { SnapshotInstaller } from '../../../src/replica/snapshots/installer.js';
 import { member, start } from '../../storage/samples.js';
 import { liveBytes } from '../../support/live-bytes.js';
 import { MemoryDisk, MemoryStore } from '../../support/memory-store.js';
@@ -26,6 +26,6 @@ it('does not keep the chunks of a Raft snapshot in memory while it waits for mor
     held = (await liveBytes()) - before;
   }
   const snapshot = { from: member(1), term: term(1), meta: start(1), chunks: chunks(), sha256: () => '' };
-  await new Installer(store, replicaBounds, silentLog).receive(snapshot, () => false);
+  await new SnapshotInstaller(store, replicaBounds, silentLog).receive(snapshot, () => false);
   expect(held).toBeLessThan(8 * MiB);
 });

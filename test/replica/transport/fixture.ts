@@ -27,7 +27,7 @@ export function heartbeat(from: MemberId, to: MemberId, readRound: number): Hear
 }
 
 /** The status of a member that has never been part of a cluster. */
-export const newcomer: PeerStatus = { bootstrapped: false, recovering: false, knows: KNOWN_LEVEL, format: 2 };
+export const newcomer: PeerStatus = { bootstrapped: false, recovering: false, maxLevel: KNOWN_LEVEL, format: 2 };
 
 /** Records all transport events in order. */
 export class Recorder implements TransportHandlers {

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { newHistoryId } from '../../../src/base/history-id.js';
 import {
-  areSeparate,
-  type History,
+  areSeparateClusters,
+  type ClusterHistory,
   historyText,
   mayExchange,
   mayInstall,
@@ -14,14 +14,20 @@ import { membershipCodec } from '../../../src/wire/proto/membership.js';
 import { A, B } from './fixture.js';
 
 const id = (origin: 'original' | 'added', draw: number) => newHistoryId(origin, () => draw);
-const history = (fields: Partial<History>): History => ({ id: 0, lineage: 0, eraTerm: 1, pendingTerm: 0, ...fields });
+const history = (fields: Partial<ClusterHistory>): ClusterHistory => ({
+  id: 0,
+  lineage: 0,
+  eraTerm: 1,
+  pendingTerm: 0,
+  ...fields,
+});
 const original = history({ id: id('original', 0.1) });
 const upgraded = history({ id: id('added', 0.1), lineage: 5 });
 const released = history({ lineage: 5 });
 const withoutEra = history({});
 
 describe('two committed histories', () => {
-  it.each<[string, History, History, boolean]>([
+  it.each<[string, ClusterHistory, ClusterHistory, boolean]>([
     ['with one ID', original, { ...original, lineage: 5 }, false],
     ['with two IDs', original, history({ id: id('original', 0.2) }), true],
     ['with two IDs and one lineage', upgraded, { ...upgraded, id: id('added', 0.2) }, true],
@@ -32,7 +38,7 @@ describe('two committed histories', () => {
     ['with two lineages', upgraded, history({ lineage: 6 }), true],
     ['with a lineage that 0.5.0 drew after a loss', released, history({ lineage: 6, eraTerm: 1_000_003 }), false],
   ])('%s', (_title, a, b, separate) => {
-    expect([areSeparate(a, b), areSeparate(b, a)]).toEqual([separate, separate]);
+    expect([areSeparateClusters(a, b), areSeparateClusters(b, a)]).toEqual([separate, separate]);
     expect([mayExchange(a, b), mayExchange(b, a)]).toEqual([!separate, !separate]);
   });
 });
@@ -48,10 +54,10 @@ it('an uncommitted first entry does not bind, and competes only with one of anot
     history({ id: pending(0.2, 1).id }),
   ];
   expect(peers.map((peer) => mayExchange(pending(0.1, 1), peer))).toEqual([true, true, true, true, false, false]);
-  expect(peers.filter((peer) => areSeparate(pending(0.1, 1), peer))).toEqual([]);
+  expect(peers.filter((peer) => areSeparateClusters(pending(0.1, 1), peer))).toEqual([]);
 });
 
-it.each<[string, History | undefined, History, boolean]>([
+it.each<[string, ClusterHistory | undefined, ClusterHistory, boolean]>([
   ['an empty member', undefined, withoutEra, true],
   ['the same ID', original, { ...original, lineage: 5 }, true],
   ['an ID that was added meanwhile', released, upgraded, true],

@@ -119,12 +119,12 @@ const samples: readonly [PeerMessage, PeerMessageIn][] = [
     { subscribers: { token: 4, answer: true, data: Buffer.from('state') } },
   ],
   [
-    { kind: 'contents', ...addressed, token: 5, isResponse: false, data: Buffer.from('query') },
-    { contents: { token: 5, answer: false, data: Buffer.from('query') } },
+    { kind: 'hashCheck', ...addressed, token: 5, isResponse: false, data: Buffer.from('query') },
+    { hashCheck: { token: 5, answer: false, data: Buffer.from('query') } },
   ],
   [
-    { kind: 'disk', ...addressed, token: 0, isResponse: false, data: Buffer.from('report') },
-    { disk: { data: Buffer.from('report') } },
+    { kind: 'statusReport', ...addressed, token: 0, isResponse: false, data: Buffer.from('report') },
+    { statusReport: { data: Buffer.from('report') } },
   ],
   [
     { kind: 'overload', ...addressed, token: 0, isResponse: false, data: Buffer.alloc(0) },

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { index, term } from '../../../src/base/ids.js';
 import type { AppendReply } from '../../../src/core/raft/types.js';
-import { isOutdated, PeerRuns, type Run } from '../../../src/replica/transport/runs.js';
+import { isOutdated, PeerRuns, type ProcessRun } from '../../../src/replica/transport/runs.js';
 import type { PeerMessage } from '../../../src/replica/transport/transport.js';
 import { A, B, heartbeat } from './fixture.js';
 
@@ -53,7 +53,7 @@ describe('an incarnation started from a stale copy, at a peer that cannot tell',
   const addressed = { from: B, to: A, term: term(4) };
   const log = { lastIndex: index(100), lastTerm: term(3) };
 
-  function rejectsAfter(message: PeerMessage): (stored: Run) => boolean {
+  function rejectsAfter(message: PeerMessage): (stored: ProcessRun) => boolean {
     const runs = new PeerRuns();
     runs.onMessage(message, { incarnation: 7, bootstrapped: true, recovering: false, lastRun: copy });
     const seen = runs.before(B, 8);

@@ -65,17 +65,17 @@ export function transportSuite(name: string, open: () => Promise<TransportFactor
     });
 
     it('disconnects from a member that does not support the feature level', async () => {
-      const a = await start(A, { knows: 3, format: 1 });
-      const b = await start(B, { knows: 2 });
+      const a = await start(A, { maxLevel: 3, format: 1 });
+      const b = await start(B, { maxLevel: 2 });
       const connected = () => a.transport.isConnected(B) && b.transport.isConnected(A);
       await until('A and B are connected', connected);
-      expect(b.transport.statusOf(A)).toEqual({ ...newcomer, knows: 3, format: 1 });
-      expect([a.transport.statusOf(B)?.knows, a.transport.statusOf(C)]).toEqual([2, undefined]);
+      expect(b.transport.statusOf(A)).toEqual({ ...newcomer, maxLevel: 3, format: 1 });
+      expect([a.transport.statusOf(B)?.maxLevel, a.transport.statusOf(C)]).toEqual([2, undefined]);
       a.transport.setLevel(2);
       expect(connected()).toBe(true);
       a.transport.setLevel(3);
       await until('A and B are disconnected', () => !a.transport.isConnected(B) && !b.transport.isConnected(A));
-      const c = await start(C, { knows: 3 });
+      const c = await start(C, { maxLevel: 3 });
       await until('A and C are connected', () => a.transport.isConnected(C) && c.transport.isConnected(A));
       expect(a.transport.isConnected(B) || b.transport.isConnected(A)).toBe(false);
       // The entry that raised the feature level was lost with its leader.

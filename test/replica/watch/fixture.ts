@@ -2,7 +2,7 @@
 import { QuorateError } from '../../../src/base/errors.js';
 import { type Key, NO_LEASE, type Revision } from '../../../src/base/ids.js';
 import { type Log, silentLog } from '../../../src/base/log.js';
-import type { Change, RevisionChanges } from '../../../src/core/machine/types.js';
+import type { KeyChange, RevisionChanges } from '../../../src/core/machine/types.js';
 import type { KeyVersion } from '../../../src/core/model/key-version.js';
 import { isCompacted } from '../../../src/replica/watch/history.js';
 import { Hub } from '../../../src/replica/watch/hub.js';
@@ -27,7 +27,7 @@ export function version(key: string, revision: number, sub = 0, deleted = false)
 }
 
 export function change(revision: number, ...keys: string[]): RevisionChanges {
-  const changes = keys.map((key, sub): Change => ({ current: version(key, revision, sub), previous: undefined }));
+  const changes = keys.map((key, sub): KeyChange => ({ current: version(key, revision, sub), previous: undefined }));
   return { revision: at(revision), changes };
 }
 
@@ -152,13 +152,13 @@ export class Harness {
 export class RecordingSink implements WatchSink {
   readonly got: string[] = [];
   readonly revisions: number[] = [];
-  readonly arrays: (readonly Change[])[] = [];
+  readonly arrays: (readonly KeyChange[])[] = [];
   compactedAt: number | undefined;
   lives = 0;
   room = true;
   onEach: (() => void) | undefined;
 
-  onChanges(revision: Revision, changes: readonly Change[]): boolean {
+  onChanges(revision: Revision, changes: readonly KeyChange[]): boolean {
     this.revisions.push(revision);
     this.arrays.push(changes);
     this.got.push(`${revision}:${changes.map(({ current }) => current.key).join(',')}`);

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import { ReconnectWindow } from '../../../src/replica/reconnect-window.js';
-import { Readers, type Refresh } from '../../../src/replica/watch/readers.js';
+import { Readers, type RefreshPolicy } from '../../../src/replica/watch/readers.js';
 
-test.each<[string, Omit<Refresh, 'protocol'>, number[], number, number[]]>([
+test.each<[string, Omit<RefreshPolicy, 'protocol'>, number[], number, number[]]>([
   ['a TTL', { ttlMs: 5_000 }, [0], 1, [6_000, 1_000]],
   ['a default interval', { pollMs: 30_000 }, [0], 29, [1_000, 31_000]],
   ['a poller', { pollMs: 'observed' }, [0, 7, 14], 15, [1_000, 8_000]],

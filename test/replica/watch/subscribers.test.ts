@@ -2,7 +2,7 @@ import { beforeEach, expect, test } from 'vitest';
 import { type Revision, revision } from '../../../src/base/ids.js';
 import { limits } from '../../../src/base/limits.js';
 import { Subscribers } from '../../../src/replica/watch/subscribers.js';
-import type { Followed } from '../../../src/replica/watch/subscriptions.js';
+import type { WatchedServices } from '../../../src/replica/watch/subscriptions.js';
 
 let now: number;
 let subscribers: Subscribers;
@@ -12,7 +12,7 @@ beforeEach(() => {
   subscribers = new Subscribers(() => now);
 });
 
-const web: Followed = { namespace: 'ns', services: ['web'] };
+const web: WatchedServices = { namespace: 'ns', services: ['web'] };
 
 /** Adds a watch that is current up to revision `told` and last delivered a change at `lastChange`. */
 function watch(name: string, told: number, lastChange: number, followed = web) {

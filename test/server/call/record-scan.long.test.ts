@@ -2,7 +2,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import { type Key, NO_LEASE } from '../../../src/base/ids.js';
 import { KNOWN_LEVEL } from '../../../src/base/levels.js';
 import { silentLog } from '../../../src/base/log.js';
-import { current } from '../../../src/core/machine/kv/range-query.js';
+import { currentVersion } from '../../../src/core/machine/kv/range-query.js';
 import { RecordTxn } from '../../../src/server/call/record-txn.js';
 import { runCli } from '../../cli/run-cli.js';
 import { FakeReplica } from '../../support/fake-replica.js';
@@ -67,7 +67,7 @@ it('deletes invalid records, and never a valid one', async () => {
   expect((await remove()).output).toContain('deleted 2 invalid records');
   expect(await listed()).toEqual({ records: [], total: 0 });
   expect(replica.alarms).toEqual([]);
-  expect(current(replica.machine, nodeKey('good'))).toBeDefined();
+  expect(currentVersion(replica.machine, nodeKey('good'))).toBeDefined();
 });
 
 it('warns about an invalid record that is still served, and deletes it only by explicit key', async () => {

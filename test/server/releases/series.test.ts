@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { Reports } from '../../../src/replica/watch/reports.js';
+import { WatchReports } from '../../../src/replica/watch/reports.js';
 import { intervalsOf, Series } from '../../../src/server/releases/series.js';
 import { counts, repeat } from './counts.js';
 
@@ -36,7 +36,7 @@ it("spreads an older member's sum over the intervals", () => {
 });
 
 it('a member keeps 30 s by interval, and five minutes as a sum', () => {
-  const reports = new Reports(1);
+  const reports = new WatchReports(1);
   const idle = { heldBack: [], tookMs: 0, instances: [], leaving: false };
   for (let at = 1; at <= 60; at++) reports.add({ ...idle, ...counts(10), revision: at < 58 ? 1 : 7 }, at * 10_000);
   expect(callsOf(reports.intervalsFrom(7, 605_000))).toEqual([0, 10, 10]);

@@ -4,7 +4,7 @@
  * changes only on promotion.
  */
 
-import type { Applied } from '../../../src/core/machine/types.js';
+import type { ApplyResult } from '../../../src/core/machine/types.js';
 import { displayText } from '../../../src/core/model/messages/display.js';
 import type { AnalysisResult } from '../../../src/core/model/releases/analysis.js';
 import type { Release } from '../../../src/core/model/releases/release.js';
@@ -24,7 +24,7 @@ export class CanaryAnalysisChecker {
   constructor(private readonly world: World) {}
 
   /** Called the first time any member applies an entry. */
-  onApplied({ changes, meta }: Applied): void {
+  onApplied({ changes, meta }: ApplyResult): void {
     for (const { changes: ofRevision } of changes) {
       const written = (root: string) =>
         ofRevision.find(
@@ -44,7 +44,10 @@ export class CanaryAnalysisChecker {
     }
   }
 
-  private onAnalysisResult({ verdict, chosen, rest }: AnalysisResult, { clock, appliedTerm }: Applied['meta']): void {
+  private onAnalysisResult(
+    { verdict, chosen, rest }: AnalysisResult,
+    { clock, appliedTerm }: ApplyResult['meta'],
+  ): void {
     if (!this.isRunning) this.wrong('a release was analyzed after it ended');
     const right = rest.failing > 0 ? 'UNSURE' : chosen.failing > 0 ? 'BAD' : 'GOOD';
     if (verdict !== 'UNSURE' && verdict !== right) this.wrong(`an analysis result is ${verdict}, expected ${right}`);

@@ -5,7 +5,7 @@
 import type { Key, LeaseId } from '../../../src/base/ids.js';
 import { parseObject } from '../../../src/base/json/json-object.js';
 import type { Batch } from '../../../src/core/machine/batch.js';
-import type { Applied } from '../../../src/core/machine/types.js';
+import type { ApplyResult } from '../../../src/core/machine/types.js';
 import {
   agentOfVersion,
   type CheckRecord,
@@ -32,7 +32,7 @@ export class ConsulRegistry {
   constructor(private readonly world: World) {}
 
   /** Called the first time any member applies an entry. */
-  onApplied(batch: Batch, { changes, writes }: Applied): void {
+  onApplied(batch: Batch, { changes, writes }: ApplyResult): void {
     for (const write of writes) {
       if (write.kind !== 'lease') continue;
       if (write.lease) this.ttls.set(write.id, write.lease.ttlMs);

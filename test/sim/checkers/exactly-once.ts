@@ -3,7 +3,7 @@
  * duplicate, unrequested or rejected write.
  */
 import type { Key, Revision } from '../../../src/base/ids.js';
-import type { Applied, Outcome } from '../../../src/core/machine/types.js';
+import type { ApplyResult, Outcome } from '../../../src/core/machine/types.js';
 import { parseConfigKey, parseHistoryKey } from '../../../src/core/model/config-keys.js';
 import type { KeyVersion } from '../../../src/core/model/key-version.js';
 import { REGISTRY_ROOT } from '../../../src/core/model/registry-keys.js';
@@ -87,7 +87,7 @@ export class ExactlyOnce {
   }
 
   /** Called the first time any member applies an entry. */
-  onApplied({ changes }: Applied): void {
+  onApplied({ changes }: ApplyResult): void {
     for (const { revision, changes: ofRevision } of changes) {
       for (const { current } of ofRevision) {
         // A document may have the content of an older version, so its tag is taken from its history record.

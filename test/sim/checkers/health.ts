@@ -5,7 +5,7 @@
  */
 import type { LeaseId } from '../../../src/base/ids.js';
 import { since } from '../../../src/base/levels.js';
-import type { Applied } from '../../../src/core/machine/types.js';
+import type { ApplyResult } from '../../../src/core/machine/types.js';
 import type { KeyVersion } from '../../../src/core/model/key-version.js';
 import type { World } from '../world.js';
 
@@ -27,7 +27,7 @@ export class HealthChecker {
   constructor(private readonly world: World) {}
 
   /** Called the first time any member applies an entry. */
-  onApplied({ meta, writes, changes }: Applied): void {
+  onApplied({ meta, writes, changes }: ApplyResult): void {
     for (const write of writes) if (write.kind === 'lease' && write.lease?.ofMachine) this.ofMachine.add(write.id);
     for (const { changes: ofRevision } of changes)
       for (const { current } of ofRevision) {

@@ -4,7 +4,7 @@
  */
 import type { MemberId } from '../../../src/base/ids.js';
 import type { StateMachine } from '../../../src/core/machine/state-machine.js';
-import type { Applied, StateMachineMeta } from '../../../src/core/machine/types.js';
+import type { ApplyResult, StateMachineMeta } from '../../../src/core/machine/types.js';
 import type { Raft } from '../../../src/core/raft/raft.js';
 import { checkEntry, checkTables } from '../../support/machine-invariants.js';
 import { checkState, checkStep, type Observation, observe } from '../../support/raft-invariants.js';
@@ -37,7 +37,7 @@ export class Invariants {
     this.check(id, () => checkTables(machine));
   }
 
-  onApplied(id: MemberId, machine: StateMachine, applied: Applied): void {
+  onApplied(id: MemberId, machine: StateMachine, applied: ApplyResult): void {
     this.check(id, () => {
       checkEntry(machine, applied, this.metas.get(machine));
       if (machine.appliedIndex % recountEvery === 0) checkTables(machine);

@@ -7,7 +7,7 @@ import { type Key, type LeaseId, NO_LEASE } from '../../../src/base/ids.js';
 import type { Batch } from '../../../src/core/machine/batch.js';
 import { INSTANCE_OVERRIDE_RETENTION_MS } from '../../../src/core/machine/bounds.js';
 import type { Command } from '../../../src/core/machine/commands/all.js';
-import type { Applied, LeaseState, RevisionChanges, Write } from '../../../src/core/machine/types.js';
+import type { ApplyResult, LeaseState, RevisionChanges, Write } from '../../../src/core/machine/types.js';
 import { mayHaveAgent } from '../../../src/core/model/agent-record.js';
 import type { KeyVersion } from '../../../src/core/model/key-version.js';
 import type { World } from '../world.js';
@@ -53,7 +53,7 @@ export class Leases {
   }
 
   /** Called the first time any member applies an entry. */
-  onApplied(batch: Batch, { meta, writes, changes }: Applied): void {
+  onApplied(batch: Batch, { meta, writes, changes }: ApplyResult): void {
     const { clock } = meta;
     for (const { command } of batch.runs.flatMap(({ requests }) => requests))
       if (command.kind === 'leaseKeepAlive') for (const id of command.ids) this.keptAlive.set(id, this.world.now);

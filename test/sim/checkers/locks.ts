@@ -3,7 +3,7 @@
  * session ends.
  */
 import type { Key, LeaseId } from '../../../src/base/ids.js';
-import type { Applied } from '../../../src/core/machine/types.js';
+import type { ApplyResult } from '../../../src/core/machine/types.js';
 import { lockRoot, sessionRoot } from '../../../src/core/model/consul-keys.js';
 import type { KeyVersion } from '../../../src/core/model/key-version.js';
 import { parseSession, type SessionRecord } from '../../../src/protocols/consul/sessions/sessions.js';
@@ -21,7 +21,7 @@ export class Locks {
   constructor(private readonly world: World) {}
 
   /** Called the first time any member applies an entry. */
-  onApplied({ meta: { clock }, changes, writes }: Applied): void {
+  onApplied({ meta: { clock }, changes, writes }: ApplyResult): void {
     for (const { revision, changes: ofRevision } of changes) {
       const versions = ofRevision.map(({ current }) => current);
       const ended = new Set(versions.filter(isEndOfSession).map(({ key }) => key.slice(sessionRoot.length)));

@@ -7,7 +7,7 @@
  * - Updating a member's record keeps its name and intended role.
  */
 import type { Index, MemberId, Term } from '../../../src/base/ids.js';
-import { ticksForDisks } from '../../../src/core/raft/disk-pace.js';
+import { diskGraceTicks } from '../../../src/core/raft/disk-latency.js';
 import { allMembers } from '../../../src/core/raft/membership.js';
 import type { Raft } from '../../../src/core/raft/raft.js';
 import type { Membership } from '../../../src/core/raft/types.js';
@@ -158,7 +158,7 @@ export class Memberships {
       this.samples.set(id, samples);
     }
     if (samples.at(-1)?.tick === now) return;
-    samples.push({ tick: now, last: log.last, round: options.electionTicks + ticksForDisks(raft.state) });
+    samples.push({ tick: now, last: log.last, round: options.electionTicks + diskGraceTicks(raft.state) });
   }
 
   private wrong(message: string): void {

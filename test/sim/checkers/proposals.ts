@@ -4,7 +4,7 @@
  * dependent always has its layer's current value.
  */
 import { decodeJson } from '../../../src/base/bytes.js';
-import type { Applied, Change } from '../../../src/core/machine/types.js';
+import type { ApplyResult, KeyChange } from '../../../src/core/machine/types.js';
 import { parseConfigKey } from '../../../src/core/model/config-keys.js';
 import { displayText } from '../../../src/core/model/messages/display.js';
 import { type Proposal, type ProposalState, proposalIdOf } from '../../../src/core/model/proposal.js';
@@ -52,7 +52,7 @@ export class Proposals {
   }
 
   /** Called the first time any member applies an entry. */
-  onApplied({ changes }: Applied): void {
+  onApplied({ changes }: ApplyResult): void {
     for (const { revision, changes: ofRevision } of changes) {
       const before = new Map(this.values);
       for (const change of ofRevision) this.noteDocument(change);
@@ -69,7 +69,7 @@ export class Proposals {
     }
   }
 
-  private noteDocument({ current }: Change): void {
+  private noteDocument({ current }: KeyChange): void {
     const name = parseConfigKey(current.key);
     if (name?.namespace !== proposedNamespace) return;
     if (current.deleted) this.values.delete(name.key);

@@ -10,7 +10,7 @@ import type { SelfPreservationSettings } from '../../../src/base/registry/self-p
 import type { Batch } from '../../../src/core/machine/batch.js';
 import { RESUMPTION_RECORD } from '../../../src/core/machine/leases/resumption.js';
 import { NO_SETTINGS, parseSettings } from '../../../src/core/machine/registry/service-settings.js';
-import type { Applied, Change } from '../../../src/core/machine/types.js';
+import type { ApplyResult, KeyChange } from '../../../src/core/machine/types.js';
 import { selfPreservationKey } from '../../../src/core/model/registry-keys.js';
 import type { History } from '../history.js';
 import type { World } from '../world.js';
@@ -78,7 +78,7 @@ export class SelfPreservationChecker {
   }
 
   /** Called the first time any member applies an entry. */
-  onApplied(batch: Batch, { meta, writes, changes }: Applied): void {
+  onApplied(batch: Batch, { meta, writes, changes }: ApplyResult): void {
     this.level = meta.level;
     this.isPartitioned = batch.partitioned === true;
     for (const write of writes) if (write.kind === 'lease' && write.lease?.ofMachine) this.internalLeases.add(write.id);
@@ -100,7 +100,7 @@ export class SelfPreservationChecker {
     }
   }
 
-  private onRevision(changes: readonly Change[], clock: number, alone: boolean): void {
+  private onRevision(changes: readonly KeyChange[], clock: number, alone: boolean): void {
     const before = new Map<string, Before>();
     for (const { current } of changes) {
       const place = placeOf(current.key);

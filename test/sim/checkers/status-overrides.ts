@@ -5,7 +5,7 @@
 import type { LeaseId } from '../../../src/base/ids.js';
 import { parseObject } from '../../../src/base/json/json-object.js';
 import type { Batch } from '../../../src/core/machine/batch.js';
-import type { Applied } from '../../../src/core/machine/types.js';
+import type { ApplyResult } from '../../../src/core/machine/types.js';
 import type { KeyVersion } from '../../../src/core/model/key-version.js';
 import { maintenanceOperator } from '../../../src/protocols/consul/agent/maintenance.js';
 import type { World } from '../world.js';
@@ -22,7 +22,7 @@ export class StatusOverrideChecker {
   constructor(private readonly world: World) {}
 
   /** Called the first time any member applies an entry. */
-  onApplied({ runs }: Batch, { changes }: Applied): void {
+  onApplied({ runs }: Batch, { changes }: ApplyResult): void {
     const lifted = new Set<string>();
     for (const { requests } of runs)
       for (const { command } of requests)

@@ -4,7 +4,7 @@
  */
 import type { Batch } from '../../../src/core/machine/batch.js';
 import type { StateMachine } from '../../../src/core/machine/state-machine.js';
-import type { Applied, Write } from '../../../src/core/machine/types.js';
+import type { ApplyResult, Write } from '../../../src/core/machine/types.js';
 import { MemoryReader } from '../../core/machine/memory-reader.js';
 import { miscounts } from '../../core/machine/quotas/recount.js';
 import type { World } from '../world.js';
@@ -21,7 +21,7 @@ export class UsageChecker {
   constructor(private readonly world: World) {}
 
   /** Called when an entry is applied for the first time, on any member. */
-  onCommitted(machine: StateMachine, batch: Batch, { writes }: Applied): void {
+  onCommitted(machine: StateMachine, batch: Batch, { writes }: ApplyResult): void {
     this.writes[batch.index] = writes;
     const now = new Map<string, number>();
     const hasNewLimits = writes.some((write) => write.kind === 'named' && !/^(floor|grave)/.test(write.name));
@@ -40,7 +40,7 @@ export class UsageChecker {
   }
 
   /** Called on each member after each entry. */
-  onApplied(machine: StateMachine, { outcomes }: Applied, isLevelRaised: boolean): void {
+  onApplied(machine: StateMachine, { outcomes }: ApplyResult, isLevelRaised: boolean): void {
     for (const { outcome } of outcomes)
       if (outcome.result.kind === 'error' && outcome.result.reason === 'QUOTA_EXCEEDED') this.rejections++;
     if (isLevelRaised || machine.appliedIndex % recountEvery === 0) this.recount(machine);

@@ -3,7 +3,7 @@
  * never run ahead of delivered events.
  */
 import type { MemberId, Revision } from '../../../src/base/ids.js';
-import type { Change } from '../../../src/core/machine/types.js';
+import type { KeyChange } from '../../../src/core/machine/types.js';
 import type { KeyRange } from '../../../src/replica/watch/types.js';
 import { covers, type History, sameVersion } from '../history.js';
 import type { World } from '../world.js';
@@ -25,7 +25,7 @@ export class WatchChecker {
     this.position = position;
   }
 
-  onChanges(member: MemberId, revision: Revision, changes: readonly Change[]): void {
+  onChanges(member: MemberId, revision: Revision, changes: readonly KeyChange[]): void {
     this.delivered++;
     if (revision <= this.position) {
       this.wrong(member, `delivered revision ${revision} after ${this.position}`);
@@ -78,7 +78,7 @@ export class WatchChecker {
       }
   }
 
-  private concerned(revision: number): readonly Change[] {
+  private concerned(revision: number): readonly KeyChange[] {
     const changes = this.history.changes[revision];
     if (!changes) return [];
     return changes.filter(({ current }) => this.ranges.some((range) => covers(range, current.key)));

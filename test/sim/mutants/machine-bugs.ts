@@ -13,7 +13,7 @@ export const machineBugs: readonly Mutant[] = [
         replace: 'const duplicates = 0;',
       },
       {
-        file: 'src/replica/writes/intake.ts',
+        file: 'src/replica/writes/append-queue.ts',
         find: '    const repeated = known.lastSequence + 1 - run.firstSequence;\n',
         replace: '    const repeated = 0;\n',
       },
@@ -44,7 +44,7 @@ export const machineBugs: readonly Mutant[] = [
         replace: '',
       },
       {
-        file: 'src/replica/writes/intake.ts',
+        file: 'src/replica/writes/append-queue.ts',
         find: 'if (!known || run.incarnation > known.incarnation) {\n      known = ',
         replace: 'if (!known || run.incarnation !== known.incarnation) {\n      known = ',
       },
@@ -62,7 +62,7 @@ export const machineBugs: readonly Mutant[] = [
         replace: '    const duplicates = Math.max(0, Math.min(lastSequence + 1 - run.firstSequence, length));\n',
       },
       {
-        file: 'src/replica/writes/intake.ts',
+        file: 'src/replica/writes/append-queue.ts',
         find: 'if (run.incarnation < known.incarnation || run.firstSequence > known.lastSequence + 1) return;\n    const repeated = known.lastSequence + 1 - run.firstSequence;\n',
         replace:
           'if (run.incarnation < known.incarnation) return;\n    const repeated = Math.max(0, known.lastSequence + 1 - run.firstSequence);\n',

@@ -240,7 +240,7 @@ const bugs: readonly Mutant[] = [
       {
         file: 'src/storage/snapshot-stream.ts',
         find: 'chunker.add(record);',
-        replace: 'if (record[0][GENERATION_BYTES] !== Kind.named) chunker.add(record);',
+        replace: 'if (record[0][GENERATION_BYTES] !== RecordKind.named) chunker.add(record);',
       },
     ],
     seeds: 60,

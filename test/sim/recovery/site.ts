@@ -10,7 +10,7 @@ import { type Era, restoredEra } from '../../../src/core/model/era.js';
 import { restoreInto } from '../../../src/member/backup/restore.js';
 import { snapshotRecords } from '../../../src/member/backup/snapshot-records.js';
 import { decodeStoredMeta, type StoredMeta } from '../../../src/storage/records.js';
-import { Kind } from '../../../src/storage/schema.js';
+import { RecordKind } from '../../../src/storage/schema.js';
 import { range, text } from '../../core/machine/builders.js';
 import type { MemoryCluster, TestMember } from '../../replica/harness.js';
 import { MemoryStore } from '../../support/memory-store.js';
@@ -92,7 +92,8 @@ export class Site {
     await snapshot.close();
     for await (const records of snapshotRecords(Readable.from([bytes])))
       for (const { key, value } of records)
-        if (key[0] === Kind.state) this.backup = { bytes, state: decodeStoredMeta(value), era: replica.machine.era };
+        if (key[0] === RecordKind.state)
+          this.backup = { bytes, state: decodeStoredMeta(value), era: replica.machine.era };
   }
 
   async restore(): Promise<void> {

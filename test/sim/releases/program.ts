@@ -1,8 +1,8 @@
 /** One instance of a service. It knows the truth about itself, and tells the cluster only what a real one would. */
 import { type CallCounts, sumOfCounts } from '../../../src/base/documents/outcomes.js';
 import type { Consumer } from '../../../src/core/model/consumer.js';
-import { type Exit, Reports } from '../../../src/replica/watch/reports.js';
-import type { Documents } from '../../../src/replica/watch/subscriptions.js';
+import { type ProcessExit, WatchReports } from '../../../src/replica/watch/reports.js';
+import type { WatchedDocuments } from '../../../src/replica/watch/subscriptions.js';
 import { versionFor } from '../../../src/server/releases/served-version.js';
 import { bytes, grant, leaseId, text } from '../../core/machine/builders.js';
 import type { Callers } from './callers.js';
@@ -48,14 +48,14 @@ interface Watch {
   readonly name: string;
   readonly position: { told: number; lastChange: number };
   member: number;
-  reports: Reports | undefined;
+  reports: WatchReports | undefined;
   unlist(revision?: number): void;
 }
 
 /** Another cause masks a value's harm until its traces have left the signals. */
 const maskMs = 60_000;
 const noCalls: CallCounts = { calls: 0, errors: 0 };
-const orderly: Exit = { cause: 'orderly', reason: '' };
+const orderly: ProcessExit = { cause: 'orderly', reason: '' };
 
 export class Program {
   readonly exposures = new Map<Change, Exposure>();
@@ -384,7 +384,7 @@ export class Program {
     this.exit({ cause: 'unknown', reason: '' }, this.service.restartMs);
   }
 
-  private exit(exit: Exit | undefined, downMs: number): void {
+  private exit(exit: ProcessExit | undefined, downMs: number): void {
     this.isRunning = false;
     this.stopping = undefined;
     this.startsAtMs = this.nowMs + downMs;
@@ -465,8 +465,8 @@ export class Program {
     const { name, position } = watch;
     const isPassive = this.service.model === 'passive';
     watch.member = dice.pick([0, 1, 2]);
-    watch.reports = new Reports(isResumed ? position.lastChange : 0);
-    const subject: Documents = {
+    watch.reports = new WatchReports(isResumed ? position.lastChange : 0);
+    const subject: WatchedDocuments = {
       kind: 'documents',
       namespace,
       selects: (key) => this.service.documents.includes(key),
@@ -479,7 +479,7 @@ export class Program {
     watch.unlist = cluster.members[watch.member]?.add(subscription) ?? watch.unlist;
   }
 
-  private closeWatch(watch: Watch | undefined, exit: Exit | undefined): void {
+  private closeWatch(watch: Watch | undefined, exit: ProcessExit | undefined): void {
     if (!watch) return;
     if (exit && this.service.model !== 'passive') this.reportOn(watch, exit);
     const { releases, revision } = this.around.cluster.machine;
@@ -491,7 +491,7 @@ export class Program {
     for (const watch of this.watches) this.reportOn(watch);
   }
 
-  private reportOn({ reports, position }: Watch, exit?: Exit): void {
+  private reportOn({ reports, position }: Watch, exit?: ProcessExit): void {
     const { model, reportsCounts } = this.service;
     const { calls, errors, outcomes } = reportsCounts ? this.unreported : noCalls;
     this.unreported = noCalls;

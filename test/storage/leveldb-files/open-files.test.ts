@@ -2,7 +2,7 @@
 import { afterEach, describe, expect, test } from 'vitest';
 import { present } from '../../../src/base/assert.js';
 import { forEachPage } from '../../../src/storage/disk.js';
-import { type Files, readUnchanged, VerifiedFiles } from '../../../src/storage/leveldb-files/open-files.js';
+import { type OpenFiles, readUnchanged, VerifiedFiles } from '../../../src/storage/leveldb-files/open-files.js';
 import { machineRange } from '../../../src/storage/schema.js';
 import { contents, Directories, fill, levelStore, verified } from '../directories.js';
 import { entry, identity, onePut, write } from '../samples.js';
@@ -17,7 +17,7 @@ async function goOn(directory: string): Promise<void> {
   await store.close();
 }
 
-async function countRecords(files: Files | undefined): Promise<number> {
+async function countRecords(files: OpenFiles | undefined): Promise<number> {
   let count = 0;
   await forEachPage(present(files, 'the files can be read').scan(...machineRange), (page) => {
     count += page.length;

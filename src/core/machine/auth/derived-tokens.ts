@@ -2,28 +2,28 @@
 import type { Principal } from '../../../base/ids.js';
 import { limits } from '../../../base/limits.js';
 import { message } from '../../model/messages/message.js';
-import type { Subject, Token } from '../../model/users.js';
+import type { JwtSubject, Token } from '../../model/users.js';
 import { shown } from '../../model/validate.js';
 import { failure } from '../failure.js';
 import type { ErrorResult } from '../types.js';
 import { invalidToken, tooMany } from './errors.js';
 import type { AuthTable } from './table.js';
 
-export interface Derivation {
+export interface TokenDerivation {
   /** The rule that the caller's JWT matches. */
   readonly parent: Principal;
   readonly sha256: string;
   readonly expiresAtMs: number;
-  readonly subject: Subject;
+  readonly subject: JwtSubject;
 }
 
 /** Whether the derivation only extends a token. That changes no permission, so the auth revision stays. */
-export function isExtension(auth: AuthTable, { parent, sha256 }: Derivation): boolean {
+export function isExtension(auth: AuthTable, { parent, sha256 }: TokenDerivation): boolean {
   return auth.tokens.get(sha256)?.derived?.parent === parent;
 }
 
 /** Creates or extends the token. Derived tokens have their own limits, so that many pods cannot use up a user's. */
-export function deriveToken(auth: AuthTable, derivation: Derivation, wallMs: number): ErrorResult | undefined {
+export function deriveToken(auth: AuthTable, derivation: TokenDerivation, wallMs: number): ErrorResult | undefined {
   const { parent, sha256, subject } = derivation;
   const rule = auth.holderOf(parent)?.token;
   if (!rule?.rule) return invalidToken;
@@ -64,7 +64,7 @@ export function deleteToken(auth: AuthTable, token: Token): void {
 }
 
 /** Makes derived tokens follow a replaced rule. Their JWTs are gone, so with other conditions they must be derived again. */
-export function followRule(auth: AuthTable, before: Token, after: Token): void {
+export function updateDerivedTokens(auth: AuthTable, before: Token, after: Token): void {
   const hasSameConditions = JSON.stringify(before.rule) === JSON.stringify(after.rule);
   for (const token of derivedFrom(auth, before)) {
     const expiresAtMs = Math.min(token.expiresAtMs, after.expiresAtMs);

@@ -11,7 +11,7 @@ import type { ErrorResult } from '../types.js';
 import { authorshipOf, madeByCaller } from './authorship.js';
 import { deleteToken } from './derived-tokens.js';
 import { issuerNotFound, roleNotFound, tooMany } from './errors.js';
-import { followIssuer, usersOfIssuer } from './sso-users.js';
+import { updateSsoUsers, usersOfIssuer } from './sso-users.js';
 import type { AuthTable } from './table.js';
 import { isRole } from './user-changes.js';
 
@@ -57,7 +57,7 @@ export function updateIssuer(parts: Parts, { issuer: name, url, settings }: Issu
   // Keys from the previous source must not stay trusted, because the new source may never replace them.
   const hasSameSource = after.inCluster === before.inCluster && discoversKeys(after) === discoversKeys(before);
   store(auth, hasSameSource ? after : { ...after, fetchedKeys: [] });
-  followIssuer(auth, before, after);
+  updateSsoUsers(auth, before, after);
   return undefined;
 }
 
@@ -86,7 +86,7 @@ export function unmapRole(auth: AuthTable, role: string): void {
   for (const issuer of auth.issuers.all(({ groupMap }) => groupMap.some((each) => each.role === role))) {
     const after = { ...issuer, groupMap: issuer.groupMap.filter((each) => each.role !== role) };
     store(auth, after);
-    followIssuer(auth, issuer, after);
+    updateSsoUsers(auth, issuer, after);
   }
 }
 

@@ -44,7 +44,7 @@ export function syncSsoUser(auth: AuthTable, login: SsoLogin): ErrorResult | und
 }
 
 /** Applies an issuer's new settings to its users. Without a client ID, their sessions end. */
-export function followIssuer(auth: AuthTable, before: Issuer, after: Issuer): void {
+export function updateSsoUsers(auth: AuthTable, before: Issuer, after: Issuer): void {
   const endsSessions = before.clientId !== '' && after.clientId === '';
   for (const user of usersOfIssuer(auth, after.name)) {
     if (!user.sso) continue;

@@ -27,13 +27,13 @@ interface AuthState {
 const initial: AuthState = { enabled: false, revision: 1, lastPrincipal: UNKNOWN_CALLER };
 
 /** The user behind a principal, and the token if the principal is a token. */
-export interface Holder {
+export interface CredentialHolder {
   readonly user: User;
   readonly token?: Token;
 }
 
 /** Everything that decides about a JWT. The object is replaced when any of it changes, so it can key a cache. */
-export interface Trust {
+export interface JwtTrust {
   readonly issuers: readonly Issuer[];
   /** Oldest first. */
   readonly rules: readonly (Token & { readonly rule: Rule })[];
@@ -64,7 +64,7 @@ export class AuthTable {
   /** Shares one Rights object among callers with the same roles and token grants. There may be thousands of them. */
   private readonly shared = new Map<string, Permissions>();
   private dnsPermissionsCache: Permissions | undefined;
-  private trustCache: Trust | undefined;
+  private trustCache: JwtTrust | undefined;
 
   constructor(journal: Journal) {
     const index = (before: User | Token | undefined, after: User | Token | undefined): void => {
@@ -130,7 +130,7 @@ export class AuthTable {
   }
 
   /** Returns undefined if the principal is unknown or has been deleted. */
-  holderOf(principal: Principal): Holder | undefined {
+  holderOf(principal: Principal): CredentialHolder | undefined {
     const record = this.principals.get(principal);
     if (!record || 'roles' in record) return record && { user: record };
     const user = this.users.get(record.user);
@@ -157,10 +157,10 @@ export class AuthTable {
     return wallMs < found.untilMs ? found.permissions : undefined;
   }
 
-  get trust(): Trust {
+  get trust(): JwtTrust {
     this.trustCache ??= {
       issuers: this.issuers.all(),
-      rules: this.tokens.all(({ rule }) => rule !== undefined).sort((a, b) => a.id - b.id) as Trust['rules'],
+      rules: this.tokens.all(({ rule }) => rule !== undefined).sort((a, b) => a.id - b.id) as JwtTrust['rules'],
     };
     return this.trustCache;
   }
@@ -174,14 +174,14 @@ export class AuthTable {
     return roles.flatMap((name) => (name === ROOT_ROLE ? [{ kind: 'admin' }] : (this.roles.get(name)?.grants ?? [])));
   }
 
-  private sharedPermissions(holder: Holder | undefined): Permissions {
+  private sharedPermissions(holder: CredentialHolder | undefined): Permissions {
     const name = JSON.stringify([holder?.user.roles, holder?.token?.grants]);
     const permissions = this.shared.get(name) ?? this.permissionsOfHolder(holder);
     this.shared.set(name, permissions);
     return permissions;
   }
 
-  private permissionsOfHolder(holder: Holder | undefined): Permissions {
+  private permissionsOfHolder(holder: CredentialHolder | undefined): Permissions {
     const anonymousPermissions = Permissions.of(this.grantsOf([ANONYMOUS_ROLE]), false);
     if (!holder) return anonymousPermissions;
     const userPermissions = Permissions.of(this.grantsOf(holder.user.roles), true);

@@ -12,7 +12,7 @@ import { failure } from '../failure.js';
 import type { Parts } from '../parts.js';
 import type { ErrorResult } from '../types.js';
 import { madeByCaller } from './authorship.js';
-import { deleteToken, followRule } from './derived-tokens.js';
+import { deleteToken, updateDerivedTokens } from './derived-tokens.js';
 import { issuerNotFound, ssoHasNoCredentials, tooMany, tooManyGrants, userNotFound } from './errors.js';
 import type { AuthTable } from './table.js';
 
@@ -61,7 +61,7 @@ export function addToken(parts: Parts, token: NewToken): ErrorResult | undefined
   const created = level >= since.tokenExpiry && { createdAtMs: wallMs, ...madeByCaller(parts) };
   const added = { id: replaced?.id ?? auth.newPrincipal(), user, name, sha256, grants, expiresAtMs, ...created, rule };
   auth.tokens.set(sha256, added);
-  if (replaced) followRule(auth, replaced, added);
+  if (replaced) updateDerivedTokens(auth, replaced, added);
   return undefined;
 }
 

@@ -19,7 +19,7 @@ export const clusterEvents: Declaration = {
 const all = { ...declarations, clusterEvents };
 const omitted = new Set<string>(Object.values(all).flatMap(({ timeline }) => timeline.omits ?? []));
 
-export const notCovered = Object.entries(omissions).flatMap(([name, text]) => (omitted.has(name) ? text : []));
+export const timelineOmissions = Object.entries(omissions).flatMap(([name, text]) => (omitted.has(name) ? text : []));
 
 /** @throws if a command has no rule for one of its kinds, or its rule would change the answer for another command */
 export function undoRulesOf(commands: Readonly<Record<string, Declaration>>): Map<ChangeKind, UndoRule> {

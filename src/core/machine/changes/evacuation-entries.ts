@@ -4,10 +4,10 @@ import type { NewEntry } from '../../model/change-entry.js';
 import { covers, type EvacuationRecord } from '../../model/evacuation.js';
 import { EVACUATION_ROOT } from '../../model/registry-keys.js';
 import type { Parts } from '../parts.js';
-import type { Change } from '../types.js';
-import { authorshipOfCommand } from './revision.js';
+import type { KeyChange } from '../types.js';
+import { authorOfCommand } from './revision.js';
 
-export function evacuationEntries(parts: Parts, changes: readonly Change[]): NewEntry[] {
+export function evacuationEntries(parts: Parts, changes: readonly KeyChange[]): NewEntry[] {
   const { keys, services, instances } = parts;
   if (parts.command?.kind !== 'setEvacuation') return [];
   // Patterns may overlap.
@@ -26,7 +26,7 @@ export function evacuationEntries(parts: Parts, changes: readonly Change[]): New
         region: record.region,
         usable: instances.countsOf(namespace, service).usable,
       };
-      entries.set(name, { kind: 'failover', action, ...fields, ...authorshipOfCommand(parts) });
+      entries.set(name, { kind: 'failover', action, ...fields, ...authorOfCommand(parts) });
     }
   }
   return [...entries.values()];

@@ -5,7 +5,7 @@ import type { InstanceCounts, UsablePoint } from '../../model/change-entry.js';
 const GAP_MS = 300_000;
 
 /** `planned` covers drains and deregistrations. */
-export type Cause = 'failure' | 'unknown' | 'planned';
+export type FallCause = 'failure' | 'unknown' | 'planned';
 
 /** Whether the service stays degraded for as long as it has these counts. */
 export function isImpaired({ usable, failing, instances }: InstanceCounts): boolean {
@@ -32,10 +32,13 @@ export function lastFalls(points: readonly UsablePoint[]): UsablePoint[] {
  * @param points newest first
  * @param removalIn says why instances left in a point, which its record does not
  */
-export function causeOf(points: readonly UsablePoint[], removalIn: (point: UsablePoint) => Cause): Cause | undefined {
+export function causeOf(
+  points: readonly UsablePoint[],
+  removalIn: (point: UsablePoint) => FallCause,
+): FallCause | undefined {
   const first = lastFalls(points).at(-1);
   if (!first) return undefined;
-  let cause: Cause = 'planned';
+  let cause: FallCause = 'planned';
   for (const [at, point] of points.slice(0, points.indexOf(first) + 1).entries()) {
     const removal = removalIn(point);
     if (point.failing > 0 || removal === 'failure') return 'failure';

@@ -8,11 +8,11 @@ import type { Parts } from '../parts.js';
 import type { ServiceTransition } from '../registry/instance-states.js';
 import { directStatusOf, parseStatusOverride } from '../registry/instance-status-json.js';
 import { parseWeightOverride } from '../registry/instance-weight-json.js';
-import type { Change } from '../types.js';
-import { authorshipOfCaller, authorshipOfCommand, textBefore } from './revision.js';
+import type { KeyChange } from '../types.js';
+import { authorOfCaller, authorOfCommand, textBefore } from './revision.js';
 
 /** A write that repeats the stored value has no entry. */
-export function operatorEntry(parts: Parts, change: Change, all: readonly Change[]): NewEntry | undefined {
+export function operatorEntry(parts: Parts, change: KeyChange, all: readonly KeyChange[]): NewEntry | undefined {
   const { key } = change.current;
   if (key.startsWith(SERVICE_ROOT)) return settingsEntry(parts, change);
   if (key.startsWith(STATUS_OVERRIDE_ROOT)) return statusEntry(parts, change, all);
@@ -47,11 +47,11 @@ export function deregistrationOf(parts: Parts, transition: ServiceTransition): N
     service,
     instance,
     ...counts,
-    ...authorshipOfCaller(parts),
+    ...authorOfCaller(parts),
   };
 }
 
-function settingsEntry(parts: Parts, change: Change): NewEntry | undefined {
+function settingsEntry(parts: Parts, change: KeyChange): NewEntry | undefined {
   const { key, value, version, deleted } = change.current;
   const [namespace = '', service = ''] = key.slice(SERVICE_ROOT.length).split('/');
   const [before, after] = [textBefore(parts, change), deleted ? '{}' : asBuffer(value).toString()];
@@ -64,11 +64,11 @@ function settingsEntry(parts: Parts, change: Change): NewEntry | undefined {
     version,
     before,
     after,
-    ...authorshipOfCommand(parts),
+    ...authorOfCommand(parts),
   };
 }
 
-function statusEntry(parts: Parts, change: Change, all: readonly Change[]): NewEntry | undefined {
+function statusEntry(parts: Parts, change: KeyChange, all: readonly KeyChange[]): NewEntry | undefined {
   const [before, after] = bothOf(parts, change, parseStatusOverride);
   if (before?.status === after?.status && before?.reason === after?.reason) return undefined;
   const isSet = parts.command?.kind === 'setStatus' && parts.level >= since.fullTimeline;
@@ -81,22 +81,22 @@ function statusEntry(parts: Parts, change: Change, all: readonly Change[]): NewE
     after: after && { status: after.status },
     directBefore,
     directAfter,
-    ...authorshipOfCommand(parts),
+    ...authorOfCommand(parts),
   };
 }
 
-function weightEntry(parts: Parts, change: Change): NewEntry | undefined {
+function weightEntry(parts: Parts, change: KeyChange): NewEntry | undefined {
   const [before, after] = bothOf(parts, change, (json) => parseWeightOverride(json)?.weight);
   if (before === after) return undefined;
   const action = after === undefined ? 'weight_cleared' : 'weight_set';
-  return { kind: 'override', action, ...instanceOf(change, WEIGHT_ROOT), before, after, ...authorshipOfCommand(parts) };
+  return { kind: 'override', action, ...instanceOf(change, WEIGHT_ROOT), before, after, ...authorOfCommand(parts) };
 }
 
-function bothOf<T>({ keys }: Parts, { current, previous }: Change, parse: (json: Uint8Array) => T | undefined) {
+function bothOf<T>({ keys }: Parts, { current, previous }: KeyChange, parse: (json: Uint8Array) => T | undefined) {
   return [previous && parse(keys.read(previous).value), current.deleted ? undefined : parse(current.value)] as const;
 }
 
-function instanceOf({ current }: Change, root: string) {
+function instanceOf({ current }: KeyChange, root: string) {
   const [namespace = '', service = '', instance = ''] = current.key.slice(root.length).split('/');
   return { namespace, service, instance };
 }

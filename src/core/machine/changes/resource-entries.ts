@@ -1,11 +1,11 @@
 /** Derives an entry from the states of a resource before and after a command. */
-import type { FieldValue, Resource, ResourceChange } from '../../model/change-entry.js';
+import type { FieldValue, LoggedResource, ResourceChange } from '../../model/change-entry.js';
 import type { Grant } from '../../model/grant.js';
 
 type Fields = Readonly<Record<string, FieldValue>>;
 
 export interface ResourceState {
-  readonly resource: Resource;
+  readonly resource: LoggedResource;
   /** Undefined if the resource does not exist. */
   readonly fields: Fields | undefined;
   /** Credentials and other values that are compared, but never stored. */

@@ -3,12 +3,12 @@ import { asBuffer } from '../../../base/bytes.js';
 import { MEMBER } from '../../../base/ids.js';
 import { since } from '../../../base/levels.js';
 import type { ChangeContext } from '../../model/change-context.js';
-import type { Authorship } from '../../model/change-entry.js';
+import type { ChangeAuthor } from '../../model/change-entry.js';
 import { callingUser } from '../config/attribution.js';
 import type { Parts } from '../parts.js';
-import type { Change } from '../types.js';
+import type { KeyChange } from '../types.js';
 
-export function authorshipOfCommand(parts: Parts): Authorship {
+export function authorOfCommand(parts: Parts): ChangeAuthor {
   if (!parts.command) return { automatic: true };
   const { author, operatorName, comment, reason } = parts.command;
   const context = contextOf(parts);
@@ -20,9 +20,9 @@ export function authorshipOfCommand(parts: Parts): Authorship {
   };
 }
 
-/** Like authorshipOfCommand, for the commands that members also send in their own name. */
-export function authorshipOfCaller(parts: Parts): Authorship {
-  return parts.principal === MEMBER ? { automatic: true } : authorshipOfCommand(parts);
+/** Like authorOfCommand, for the commands that members also send in their own name. */
+export function authorOfCaller(parts: Parts): ChangeAuthor {
+  return parts.principal === MEMBER ? { automatic: true } : authorOfCommand(parts);
 }
 
 export function contextOf({ command, level }: Parts): ChangeContext | undefined {
@@ -30,6 +30,6 @@ export function contextOf({ command, level }: Parts): ChangeContext | undefined 
 }
 
 /** Returns the value that a change has replaced, or undefined if the key did not exist. */
-export function textBefore({ keys }: Parts, { previous }: Change): string | undefined {
+export function textBefore({ keys }: Parts, { previous }: KeyChange): string | undefined {
   return previous && asBuffer(keys.read(previous).value).toString();
 }

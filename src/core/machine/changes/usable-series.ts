@@ -1,10 +1,10 @@
 /** The number of usable instances of each service over time. */
-import type { InstanceCounts, Stamp, UsablePoint } from '../../model/change-entry.js';
+import type { EntryStamp, InstanceCounts, UsablePoint } from '../../model/change-entry.js';
 import type { Bounds } from '../bounds.js';
 import type { Journal } from '../kv/journal.js';
 import { isEvacuation, type ServiceTransition } from '../registry/instance-states.js';
 import { FairLog } from './fair-log.js';
-import { type Cause, causeOf, isImpaired } from './falls.js';
+import { causeOf, type FallCause, isImpaired } from './falls.js';
 
 /** Changes in one direction share a point for this long. A reversal always starts a new one, so no dip is lost. */
 const POINT_MS = 5_000;
@@ -22,10 +22,10 @@ const CAUSE_SHIFT = 3;
 const causes = [undefined, 'failure', 'unknown', 'planned'] as const;
 
 /** Selects services by their newest point. `goneBy` is set if no instance is left, once the cause has been looked up. */
-export type PointFilter = (atMs: number, isImpaired: boolean, goneBy: Cause | undefined) => boolean;
+export type PointFilter = (atMs: number, isImpaired: boolean, goneBy: FallCause | undefined) => boolean;
 
 /** The cause of a transition: no command, a command that reports a failure, or any other. */
-export type Trigger = 'expiry' | 'failure' | 'request';
+export type TransitionTrigger = 'expiry' | 'failure' | 'request';
 
 export class UsableSeries {
   readonly points: FairLog<UsablePoint>;
@@ -61,7 +61,7 @@ export class UsableSeries {
   }
 
   /** @param points those of one service, newest first */
-  causeOf(points: readonly UsablePoint[]): Cause | undefined {
+  causeOf(points: readonly UsablePoint[]): FallCause | undefined {
     return causeOf(points, (point) => {
       const mark = this.points.markOf(point.id);
       if (mark & Mark.lost) return 'failure';
@@ -69,7 +69,7 @@ export class UsableSeries {
     });
   }
 
-  record(transition: ServiceTransition, { revision, atMs }: Omit<Stamp, 'id'>, trigger: Trigger): void {
+  record(transition: ServiceTransition, { revision, atMs }: Omit<EntryStamp, 'id'>, trigger: TransitionTrigger): void {
     const { namespace, service, before, after } = transition;
     if (before.usable === after.usable && before.failing === after.failing && before.instances === after.instances)
       return;

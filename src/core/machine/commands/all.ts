@@ -18,7 +18,7 @@ import { type AuditHeadsCommand, auditHeads } from './audit-heads.js';
 import type { BulkCommand } from './bulk.js';
 import { type ChangeAuthCommand, changeAuth } from './change-auth.js';
 import { type ChangeWebhookCommand, changeWebhook } from './change-webhook.js';
-import type { CommandType, Kind } from './command-type.js';
+import type { CommandKind, CommandType } from './command-type.js';
 import { type CompactCommand, compact } from './compact.js';
 import { type ConfigForgetCommand, configForget } from './config-forget.js';
 import { type ConfigPublishCommand, configPublish } from './config-publish.js';
@@ -92,7 +92,7 @@ interface Commands {
 export type SingleCommand = Commands[keyof Commands] & WithContext;
 export type Command = SingleCommand | BulkCommand;
 
-type SingleKind = keyof Commands & Kind;
+type SingleKind = keyof Commands & CommandKind;
 
 const types: { readonly [K in SingleKind]: CommandType<K, Commands[K]> } = {
   put,
@@ -131,7 +131,7 @@ const types: { readonly [K in SingleKind]: CommandType<K, Commands[K]> } = {
   webhookReport,
 };
 
-export type Declaration = Pick<CommandType<Kind, never>, 'timeline' | 'undo'>;
+export type Declaration = Pick<CommandType<CommandKind, never>, 'timeline' | 'undo'>;
 
 export const declarations: Readonly<Record<SingleKind, Declaration>> = types;
 
@@ -155,7 +155,7 @@ export function applyCommand<K extends SingleKind>(
   return result;
 }
 
-function admit<K extends Kind, C>(type: CommandType<K, C>, parts: Parts, command: C): ErrorResult | undefined {
+function admit<K extends CommandKind, C>(type: CommandType<K, C>, parts: Parts, command: C): ErrorResult | undefined {
   const { scope } = type;
   const invalid = type.validate?.(parts, command);
   if (invalid || parts.rules.isEmpty) return invalid;

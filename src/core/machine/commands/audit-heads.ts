@@ -36,7 +36,7 @@ export const auditHeads: CommandType<'auditHeads', AuditHeadsCommand> = {
     if (principal !== MEMBER) return failure('PERMISSION_DENIED', message('auditHeadsDenied'));
     for (const head of heads) {
       const before = kept.get(nameOf(member, head))?.head;
-      if (!before || isAfter(head, before)) kept.set(nameOf(member, head), { member, head });
+      if (!before || advancesHead(head, before)) kept.set(nameOf(member, head), { member, head });
     }
     const old = kept.all((each) => (each.member === member ? each.head.file < oldest : gone.includes(each.member)));
     for (const each of old) kept.delete(nameOf(each.member, each.head));
@@ -49,7 +49,7 @@ export const auditHeads: CommandType<'auditHeads', AuditHeadsCommand> = {
  * Returns true if the audit file position `head` may replace `before`. It only moves forward, and is final once the
  * file is closed.
  */
-export function isAfter(head: AuditHead, before: AuditHead): boolean {
+export function advancesHead(head: AuditHead, before: AuditHead): boolean {
   return !before.closed && (head.bytes > before.bytes || (head.closed && head.hash === before.hash));
 }
 

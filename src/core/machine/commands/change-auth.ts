@@ -5,7 +5,7 @@ import { since } from '../../../base/levels.js';
 import { need, type VerbOf } from '../../model/grant.js';
 import { message } from '../../model/messages/message.js';
 import type { Token } from '../../model/users.js';
-import { type Derivation, deriveToken, isExtension } from '../auth/derived-tokens.js';
+import { deriveToken, isExtension, type TokenDerivation } from '../auth/derived-tokens.js';
 import type { LoginSession } from '../auth/ended-sessions.js';
 import {
   addIssuer,
@@ -34,7 +34,7 @@ import {
   setSaslPassword,
   type UserRole,
 } from '../auth/user-changes.js';
-import { stale } from '../config/staleness.js';
+import { staleError } from '../config/staleness.js';
 import { levelTooLow } from '../failure.js';
 import { scopes } from '../gate.js';
 import { compactRemoved } from '../namespaces/handover.js';
@@ -70,7 +70,7 @@ type AuthAction =
   | { readonly action: 'deleteRole'; readonly role: string }
   | ({ readonly action: 'addToken' } & NewToken)
   | ({ readonly action: 'revokeToken' } & TokenName)
-  | ({ readonly action: 'deriveToken' } & Derivation)
+  | ({ readonly action: 'deriveToken' } & TokenDerivation)
   /** A member sends it in its own name, when it sees a token in use that will soon expire. */
   | { readonly action: 'announceExpiry'; readonly sha256: string }
   | ({ readonly action: 'addIssuer' } & NewIssuer)
@@ -111,7 +111,7 @@ export const changeAuth: CommandType<'changeAuth', ChangeAuthCommand> = {
   },
   validate({ auth, level, principal }, { change: { ifAccess } }) {
     const hasMoved = ifAccess && level >= since.fullTimeline && ifAccess !== accessDigest(auth, principal);
-    return hasMoved ? stale(message('changedSinceRead')) : undefined;
+    return hasMoved ? staleError(message('changedSinceRead')) : undefined;
   },
   scope: scopes.noNamespace,
   timeline: {

@@ -5,14 +5,14 @@ import type { ChangeEntry } from '../../model/change-entry.js';
 import type { RequiredPermission } from '../../model/grant.js';
 import type { Permissions } from '../../model/permissions.js';
 import type { ResourceState } from '../changes/resource-entries.js';
-import type { Scope } from '../gate.js';
+import type { ChangeScope } from '../gate.js';
 import type { Growth, GrowthKind } from '../growth.js';
 import type { KeySpace } from '../kv/key-space.js';
 import type { Parts } from '../parts.js';
 import type { ErrorResult, Result } from '../types.js';
 
 /** Command kinds, named after the fields of the Command message in proto/quorate/internal/command.proto. */
-export type Kind = NonNullable<CommandOut['kind']>;
+export type CommandKind = NonNullable<CommandOut['kind']>;
 
 type Some<T> = readonly [T, ...T[]];
 
@@ -40,7 +40,7 @@ export const restoresEarlier: UndoRule = () => undefined;
 export const hasNoEntry: UndoRules = {};
 
 /** The encoding, authorization, safeguards and state transition of one kind of command. */
-export interface CommandType<K extends Kind, C> {
+export interface CommandType<K extends CommandKind, C> {
   toMessage(command: C): NonNullable<CommandIn[K]>;
   fromMessage(message: NonNullable<CommandOut[K]>): C;
   /**
@@ -64,7 +64,7 @@ export interface CommandType<K extends Kind, C> {
   /** Rejects an invalid command, and changes nothing. Its errors take precedence over those of `scope`. */
   validate?(parts: Parts, command: C): ErrorResult | undefined;
   /** The scope of a valid command. From it, gate.ts decides whether a freeze or a release policy stops it. */
-  readonly scope: Scope | ((parts: Parts, command: C) => Scope);
+  readonly scope: ChangeScope | ((parts: Parts, command: C) => ChangeScope);
   readonly timeline: TimelineRule<C>;
   /** Covers the kinds that `timeline` names. The rules that several commands share are in changes/undo-rules.ts. */
   readonly undo: UndoRules;

@@ -10,7 +10,7 @@ import { writePublication } from '../config/publication.js';
 import { publicationFromMessage, publicationToMessage } from '../config/publication-message.js';
 import { checkVersion } from '../config/publishing.js';
 import { checkRollback, checkRollbackQuota, notRestorable, scopeOfRollback } from '../config/rollback.js';
-import { stale } from '../config/staleness.js';
+import { staleError } from '../config/staleness.js';
 import type { Parts } from '../parts.js';
 import { type CommandType, isLive } from './command-type.js';
 
@@ -48,7 +48,8 @@ export const configRollback: CommandType<'configRollback', ConfigRollbackCommand
     if (mismatch !== undefined) return mismatch;
     const target = targetOf(parts, command);
     if (target === undefined || target.deleted || target.forgotten) return notRestorable(command, toVersion, target);
-    if (target.source && !command.prepared) return stale(message('versionHasLayers', `${namespace}/${key}`, toVersion));
+    if (target.source && !command.prepared)
+      return staleError(message('versionHasLayers', `${namespace}/${key}`, toVersion));
     return checkRollback(parts, publicationOf(parts, command), [target]);
   },
   level: since.first,

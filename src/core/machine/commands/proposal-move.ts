@@ -17,7 +17,7 @@ import {
 } from '../../model/proposal.js';
 import type { Publication } from '../../model/publication.js';
 import { undoOfPublication } from '../changes/undo-rules.js';
-import { isAmong, isReady, signatureOf, withoutLapsedApprovals } from '../config/approvals.js';
+import { isReady, isSignerAmong, signatureOf, withoutLapsedApprovals } from '../config/approvals.js';
 import { callingUser } from '../config/attribution.js';
 import {
   pendingPublication,
@@ -187,12 +187,15 @@ function approvalOf(parts: Parts, proposal: Proposal, remerged?: Remerged): Appr
   const approver = signatureOf(parts);
   if (!approver || auth.holderOf(parts.principal)?.token) return cannotApprove(message('tokenCannotApprove'));
   if (authors.length === 0) return outdated(id, message('anonymousProposal'));
-  if (isAmong(parts, approver, authors)) return cannotApprove(message('authorCannotApprove', approver.person, id));
+  if (isSignerAmong(parts, approver, authors))
+    return cannotApprove(message('authorCannotApprove', approver.person, id));
   const publication = proposal.state === 'OUTDATED' ? proposal.why : pendingPublication(parts, proposal, remerged);
   if (typeof publication === 'string') return outdated(id, publication);
   const checked = withoutLapsedApprovals(parts, proposal);
   const { approvers } = checked;
-  const approved = isAmong(parts, approver, approvers) ? checked : { ...checked, approvers: [...approvers, approver] };
+  const approved = isSignerAmong(parts, approver, approvers)
+    ? checked
+    : { ...checked, approvers: [...approvers, approver] };
   if (approved !== checked || isReady(parts, approved)) return { approved, publication };
   return cannotApprove(message('alreadyApproved', approver.person, id));
 }

@@ -10,8 +10,8 @@ import {
   contentKey,
   isUnpublished,
   type Proposal,
+  type ProposalTerms,
   permissionsFor,
-  type Terms,
 } from '../../model/proposal.js';
 import type { Publication, VersionLabel } from '../../model/publication.js';
 import { isSecret } from '../../model/secret.js';
@@ -44,7 +44,7 @@ import type { CommandType } from './command-type.js';
 /** Creates a proposal. The proposal's id is the revision that this command creates. */
 export interface ProposeCommand extends Publication, VersionLabel, WithContext {
   readonly kind: 'propose';
-  readonly terms: Terms;
+  readonly terms: ProposalTerms;
   /** The id of the proposal that this one supersedes and withdraws, or 0 for none. */
   readonly replaces: number;
 }
@@ -58,7 +58,7 @@ export const propose: CommandType<'propose', ProposeCommand> = {
   fromMessage: ({ publication, terms, replaces }) => ({
     kind: 'propose',
     ...publicationFromMessage(present(publication ?? undefined, 'a propose command must contain a publication')),
-    terms: JSON.parse(terms) as Terms,
+    terms: JSON.parse(terms) as ProposalTerms,
     replaces,
   }),
   level: since.proposals,

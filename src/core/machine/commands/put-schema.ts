@@ -7,7 +7,7 @@ import { message } from '../../model/messages/message.js';
 import { PROPOSAL_ROOT } from '../../model/proposal.js';
 import { releasePrefix } from '../../model/releases/release.js';
 import { undoOfPolicy } from '../changes/undo-rules.js';
-import { checkUnchanged, stale } from '../config/staleness.js';
+import { checkUnchanged, staleError } from '../config/staleness.js';
 import { failure, levelTooLow } from '../failure.js';
 import { scopes } from '../gate.js';
 import { lastChangeIn } from '../kv/range.js';
@@ -70,7 +70,7 @@ function checkSchema({ keys, rules, level }: Parts, command: PutSchemaCommand): 
   if (!exists && rules.schemasIn(namespace).length >= limits.schemasPerNamespace)
     return failure('SCHEMA_INVALID', message('tooManySchemas', namespace, limits.schemasPerNamespace));
   if (checkedAt !== undefined && rangesOf(command).some((range) => lastChangeIn(keys, range) > checkedAt))
-    return stale(message('documentsKeepChanging', namespace, pattern));
+    return staleError(message('documentsKeepChanging', namespace, pattern));
   return undefined;
 }
 

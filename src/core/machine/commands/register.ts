@@ -14,7 +14,7 @@ import { grant, leaseNotFound } from '../leases/grant.js';
 import type { Parts } from '../parts.js';
 import { checkPutQuota, checkReplacementQuota, checkUserQuota } from '../quotas/demand.js';
 import { evacuationStatusOverride } from '../registry/evacuating.js';
-import { formerLeases, regionOfJson, registered } from '../registry/instance-json.js';
+import { formerLeases, regionOfJson, withInitialState } from '../registry/instance-json.js';
 import { leaseMismatch, removeIfIdle } from '../registry/ownership.js';
 import { joinShared, otherSharers, sharersJoinedBy } from '../registry/sharing.js';
 import { statusOverrideOf, weightOverrideOf } from '../registry/status-overrides.js';
@@ -135,7 +135,7 @@ export function storeRegistration(
     weightOverride: weightOverrideOf(parts, key),
     formerLeases: older.filter((each) => !joined.has(each)).slice(0, MAX_FORMER_LEASES),
   };
-  const json = instance ? registered(instance, known, context) : registration;
+  const json = instance ? withInitialState(instance, known, context) : registration;
   parts.instances.rememberParsed(json, instance);
   if (sharers.length > 0) joinShared(parts, key, json, lease, sharers);
   else keys.put(key, json, lease);

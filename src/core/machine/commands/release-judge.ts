@@ -8,7 +8,7 @@ import type { Evidence } from '../../model/releases/legacy-analysis.js';
 import { isOpen, type Pins, type Release, type Step } from '../../model/releases/release.js';
 import { undoOfPublication } from '../changes/undo-rules.js';
 import { failure, levelTooLow } from '../failure.js';
-import { heldBy, scopes } from '../gate.js';
+import { freezeError, scopes } from '../gate.js';
 import type { Parts } from '../parts.js';
 import { applyDecision, applyEvidence, refillMove } from '../releases/analysis.js';
 import { asJson, type CommandType } from './command-type.js';
@@ -52,7 +52,7 @@ export const releaseJudge: CommandType<'releaseJudge', ReleaseJudgeCommand> = {
       return failure('RELEASE_MOVED', message('releaseMoved', command.id));
     const { decision, evidence, limit, pins, hasCanaries = false, nextLimit, nextPins, inserted } = command;
     const isRetry = decision?.action?.kind === 'resume' || decision?.action?.kind === 'retry';
-    const frozen = isRetry && parts.level >= since.frozenRetries ? heldBy(parts, [release]) : undefined;
+    const frozen = isRetry && parts.level >= since.frozenRetries ? freezeError(parts, [release]) : undefined;
     if (frozen) return frozen;
     const selections = {
       more: limit === undefined ? undefined : { limit, pins },

@@ -10,7 +10,7 @@ import { failure } from '../failure.js';
 import { scopes } from '../gate.js';
 import type { Parts } from '../parts.js';
 import { checkPromotionQuota } from '../quotas/publication-quota.js';
-import { abort, advance, isGivenUp, pause, promote, resume } from '../releases/moves.js';
+import { abort, advance, isSuspendedByAnalysis, pause, promote, resume } from '../releases/moves.js';
 import { permissionsToBypass } from '../releases/policy.js';
 import type { ErrorResult } from '../types.js';
 import { asJson, type CommandType } from './command-type.js';
@@ -118,7 +118,7 @@ function checkMove(
   const moved = (text: Message) => failure('RELEASE_MOVED', text, { release: String(id), state, step: String(step) });
   if (!isOpen(release)) return moved(message(state === 'FOR_ALL' ? 'alreadyPromoted' : 'alreadyAborted', id));
   // Whoever advances it may not have seen the failure yet.
-  if (move === 'NEXT' && isSuspended(release) && !isGivenUp(parts, release))
+  if (move === 'NEXT' && isSuspended(release) && !isSuspendedByAnalysis(parts, release))
     return moved(message('releaseSuspended', id));
   if (move === 'RESUME' && state === 'RUNNING' && !isSuspended(release)) return moved(message('releaseRunning', id));
   return ifStep === 0 || ifStep === step ? undefined : moved(message('stepMismatch', id, step, ifStep));

@@ -11,7 +11,7 @@ import { missingForKeys, restrictTxn } from '../auth/key-permissions.js';
 import { undoOfInstance } from '../changes/undo-rules.js';
 import { LEASE_BYTES, memoryOfKey } from '../footprint.js';
 import { type Growth, growthOfPut } from '../growth.js';
-import { holds } from '../kv/compare.js';
+import { compareSucceeds } from '../kv/compare.js';
 import type { KeySpace } from '../kv/key-space.js';
 import { checkRevisionInTxn, eachKey, rangeUpTo, sizeOf } from '../kv/range.js';
 import { reservedKey, touchesReserved } from '../kv/reserved.js';
@@ -146,7 +146,7 @@ class Path {
 }
 
 function decide(keys: KeySpace, txn: TxnCommand, path: Path): void {
-  const succeeded = txn.compares.every((compare) => holds(keys, compare));
+  const succeeded = txn.compares.every((compare) => compareSucceeds(keys, compare));
   path.add(succeeded);
   for (const operation of succeeded ? txn.success : txn.failure) {
     if (operation.kind === 'txn') decide(keys, operation, path);
@@ -251,7 +251,7 @@ class GrowthEstimate {
    * before the txn.
    */
   add({ compares, success, failure, registry }: TxnCommand): void {
-    const succeeded = compares.every((compare) => holds(this.parts.keys, compare));
+    const succeeded = compares.every((compare) => compareSucceeds(this.parts.keys, compare));
     for (const operation of succeeded ? success : failure) {
       if (operation.kind === 'txn') this.add(operation);
       else if (operation.kind === 'deleteRange') this.delete(operation);

@@ -5,7 +5,7 @@ import { keyBytes, keyOf, type LeaseId } from '../../../base/ids.js';
 import { since } from '../../../base/levels.js';
 import type { ZnodeOperation as Message, ZnodeOperationIn as MessageIn } from '../../../wire/proto/gen/internal.js';
 import { permissionOf, type ZnodeCode, type ZnodeOperation } from '../../model/znode.js';
-import { type Identity, packedAcl, unpackedAcl } from '../../model/znode-acl.js';
+import { packedAcl, unpackedAcl, type ZnodeIdentity } from '../../model/znode-acl.js';
 import { undoOfInstance } from '../changes/undo-rules.js';
 import { scopes } from '../gate.js';
 import { leaseNotFound } from '../leases/grant.js';
@@ -19,7 +19,7 @@ export interface ZnodeWriteCommand {
   /** The session's connection counter, which fences off delayed writes from earlier connections. See SessionState. */
   readonly epoch: number;
   /** The session's identities, for ACL checks. */
-  readonly identities: readonly Identity[];
+  readonly identities: readonly ZnodeIdentity[];
   readonly transactions: readonly (readonly ZnodeOperation[])[];
 }
 

@@ -21,7 +21,7 @@ export function signatureOf({ auth, principal }: Parts): Signature | undefined {
  * Returns true if the person behind `signature` is also among `others`. A user counts as the person it belonged to when
  * it proposed or approved, and as the person it belongs to now.
  */
-export function isAmong({ auth, level }: State, signature: Signature, others: readonly Signature[]): boolean {
+export function isSignerAmong({ auth, level }: State, signature: Signature, others: readonly Signature[]): boolean {
   const isNamesake = level >= since.namesakes ? hasShortName : hadShortName;
   const namesOf = ({ user, person }: Signature) => {
     const current = auth.users.get(user);
@@ -65,7 +65,7 @@ function hadShortName(auth: AuthTable, { user }: Signature, names: readonly stri
 }
 
 export function approversOf(state: State, { authors, approvers }: Proposal): Signature[] {
-  return approvers.filter((each, i) => !isAmong(state, each, [...authors, ...approvers.slice(0, i)]));
+  return approvers.filter((each, i) => !isSignerAmong(state, each, [...authors, ...approvers.slice(0, i)]));
 }
 
 /**

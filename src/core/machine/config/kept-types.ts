@@ -8,7 +8,7 @@ import { message } from '../../model/messages/message.js';
 import { type Publication, withKeptType, withKeptTypes } from '../../model/publication.js';
 import type { Parts } from '../parts.js';
 import type { ErrorResult } from '../types.js';
-import { stale } from './staleness.js';
+import { staleError } from './staleness.js';
 
 /**
  * Gives documents that keep their content type the type that they have now. Skipped if the publication was validated or
@@ -22,5 +22,5 @@ export function withCurrentTypes<Command extends Publication>(parts: Parts, comm
 export function checkKeptTypes(parts: Parts, { changes }: Publication): ErrorResult | undefined {
   if (parts.level < since.stickyContentType) return undefined;
   const outdated = changes.find((change) => withKeptType(change, parts) !== change);
-  return outdated && stale(message('contentTypeChanged', fullName(outdated)));
+  return outdated && staleError(message('contentTypeChanged', fullName(outdated)));
 }

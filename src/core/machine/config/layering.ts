@@ -1,5 +1,5 @@
 import { fullName } from '../../model/config-keys.js';
-import { type Layer, layersKey, type Source } from '../../model/layers.js';
+import { type Layer, type LayeredSource, layersKey } from '../../model/layers.js';
 import { message } from '../../model/messages/message.js';
 import type { ConfigChange, Publication } from '../../model/publication.js';
 import { failure } from '../failure.js';
@@ -7,7 +7,7 @@ import type { Parts } from '../parts.js';
 import type { ErrorResult } from '../types.js';
 
 /** Records the document's layers. Called whenever a version becomes the stable version. */
-export function writeLayers({ rules }: Parts, namespace: string, key: string, source: Source | undefined): void {
+export function writeLayers({ rules }: Parts, namespace: string, key: string, source: LayeredSource | undefined): void {
   if (!source && rules.isEmpty) return;
   rules.write(layersKey(namespace, key), source && Buffer.from(JSON.stringify(source.layers)));
 }

@@ -8,7 +8,7 @@ import { limits } from '../../../base/limits.js';
 import { prefixRange } from '../../../base/ranges.js';
 import { type ConfigVersion, type DocumentName, fullName, historyKey } from '../../model/config-keys.js';
 import type { KeyVersion } from '../../model/key-version.js';
-import type { Source } from '../../model/layers.js';
+import type { LayeredSource } from '../../model/layers.js';
 import { type Message, message, storedAt } from '../../model/messages/message.js';
 import {
   authorOf,
@@ -273,7 +273,7 @@ export class ProposalTable {
 /** Versions with identical layers do not count: someone deliberately republished the same own values. */
 export function differsOnlyByLayers({ source: before }: ConfigVersion, { source: after }: ConfigVersion): boolean {
   if (!before || !after) return false;
-  const withoutVersions = (source: Source) => JSON.stringify({ ...source, layers: source.layers.map(fullName) });
+  const withoutVersions = (source: LayeredSource) => JSON.stringify({ ...source, layers: source.layers.map(fullName) });
   if (withoutVersions(before) !== withoutVersions(after)) return false;
   return before.layers.some(({ version }, i) => version !== after.layers[i]?.version);
 }

@@ -8,7 +8,7 @@ import { legacyText, type Message, message, nested, verbatim } from '../../model
 import { type Proposal, type ProposedChange, permissionsFor, proposerOf } from '../../model/proposal.js';
 import type { ConfigChange, Publication, VersionLabel } from '../../model/publication.js';
 import { failure } from '../failure.js';
-import { checkScope, type Scope, scopes } from '../gate.js';
+import { type ChangeScope, checkScope, scopes } from '../gate.js';
 import type { Parts } from '../parts.js';
 import { beginRelease, checkRelease } from '../releases/releasing.js';
 import type { ErrorResult } from '../types.js';
@@ -51,11 +51,11 @@ export function pendingPublication(parts: Parts, proposal: Proposal, remerged?: 
 }
 
 /** A proposal must follow the release policies from the start, but touches nothing until it is published. */
-export function scopeOfPending({ terms }: Pick<Proposal, 'terms'>, { changes }: Publication): Scope {
+export function scopeOfPending({ terms }: Pick<Proposal, 'terms'>, { changes }: Publication): ChangeScope {
   return terms.override ? scopes.override : { ...scopes.publishing(changes, terms.plan), touches: [] };
 }
 
-export function scopeOfPublished({ terms }: Pick<Proposal, 'terms'>, { changes }: Publication): Scope {
+export function scopeOfPublished({ terms }: Pick<Proposal, 'terms'>, { changes }: Publication): ChangeScope {
   return terms.override ? scopes.override : scopes.ordinary(changes);
 }
 

@@ -9,7 +9,7 @@ import type { ConfigChange, Publication } from '../../model/publication.js';
 import { isSecret } from '../../model/secret.js';
 import type { Parts } from '../parts.js';
 import type { ErrorResult } from '../types.js';
-import { checkFresh, stale } from './staleness.js';
+import { checkFresh, staleError } from './staleness.js';
 
 export interface Remerged extends Publication {
   /** Why the merge or a schema check failed. If set, `changes` is empty. */
@@ -45,6 +45,6 @@ export function checkRemerged(parts: Parts, proposal: Proposal, remerged?: Remer
   const isNeeded = changesToMerge(parts, proposal).length > 0;
   if (!isNeeded && !remerged) return undefined;
   if (!isNeeded || !remerged || parts.proposals.changedAt(proposal.id) > (remerged.preparedAt ?? 0))
-    return stale(message('proposalChanged', proposal.id));
+    return staleError(message('proposalChanged', proposal.id));
   return remerged.obstacle ? undefined : checkFresh(parts, remerged, false);
 }

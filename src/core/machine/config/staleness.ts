@@ -15,7 +15,7 @@ import type { Parts } from '../parts.js';
 import type { ErrorResult } from '../types.js';
 
 /** Returns the error that makes the member that received the request prepare its command again. */
-export function stale(reason: Message): ErrorResult {
+export function staleError(reason: Message): ErrorResult {
   return failure('PUBLICATION_STALE', reason);
 }
 
@@ -27,7 +27,7 @@ export function checkUnchanged(
 ): ErrorResult | undefined {
   if (revision === undefined || level < since.fullTimeline) return undefined;
   const entry = keys.index.get(key);
-  return (entry?.live ? entry.modRevision : 0) === revision ? undefined : stale(message('changedSinceRead'));
+  return (entry?.live ? entry.modRevision : 0) === revision ? undefined : staleError(message('changedSinceRead'));
 }
 
 /**
@@ -37,14 +37,14 @@ export function checkUnchanged(
 export function checkFresh(parts: Parts, publication: Publication, stored: boolean): ErrorResult | undefined {
   const { changes, preparedAt = 0 } = publication;
   if (preparedAt === 0 && parts.rules.isEmpty) return undefined;
-  if (changes.length === 0) return stale(message('retryForgotten'));
+  if (changes.length === 0) return staleError(message('retryForgotten'));
   if (preparedAt === parts.keys.revision) return undefined;
   for (const change of changes) {
     const ruledSince =
       change.content === 'delete' ? parts.rules.protectedSince(change) : parts.rules.checkedSince(change);
-    if (!stored && ruledSince > preparedAt) return stale(message('rulesChanged', fullName(change)));
+    if (!stored && ruledSince > preparedAt) return staleError(message('rulesChanged', fullName(change)));
     if (parts.rules.mergedAt(change) > preparedAt || hasSourceChanged(parts, change, changes, preparedAt))
-      return stale(message('layersChanged', fullName(change)));
+      return staleError(message('layersChanged', fullName(change)));
   }
   return undefined;
 }

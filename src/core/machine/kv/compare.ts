@@ -11,7 +11,7 @@ import { eachVisibleKey } from './range.js';
  * one missing key, whose version, create revision, mod revision and lease are 0. Any compare of a missing key's value
  * fails, even "not equal".
  */
-export function holds(keys: KeySpace, compare: Compare): boolean {
+export function compareSucceeds(keys: KeySpace, compare: Compare): boolean {
   if (compare.end !== undefined || compare.hidesReserved) return holdsForAll(keys, compare);
   const entry = keys.index.get(compare.key);
   return entry?.live ? accepts(compare.operator, difference(keys, compare, entry)) : holdsForMissing(compare);

@@ -1,6 +1,6 @@
 /** Collects the effects of a batch in order: writes for storage and changes for watches. */
 import type { Revision } from '../../../base/ids.js';
-import type { Change, RevisionChanges, Write } from '../types.js';
+import type { KeyChange, RevisionChanges, Write } from '../types.js';
 
 export class Journal {
   private writes: Write[] = [];
@@ -10,7 +10,7 @@ export class Journal {
     this.writes.push(write);
   }
 
-  changed(revision: Revision, changes: readonly Change[]): void {
+  changed(revision: Revision, changes: readonly KeyChange[]): void {
     this.revisions.push({ revision, changes });
   }
 

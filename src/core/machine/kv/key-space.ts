@@ -9,11 +9,11 @@ import { HistoryFloors } from '../quotas/history-floors.js';
 import { UsageTable } from '../quotas/usage-table.js';
 import type { ServiceTable } from '../registry/services.js';
 import { Surcharges } from '../surcharge.js';
-import type { Change, VersionReader, VersionRef } from '../types.js';
+import type { KeyChange, VersionReader, VersionRef } from '../types.js';
 import type { Journal } from './journal.js';
 import { type KeyEntry, KeyIndex } from './key-index.js';
 import { PendingVersions } from './pending-versions.js';
-import { EMPTY_VALUE, retainable, ValueCache } from './values.js';
+import { EMPTY_VALUE, retainableVersion, ValueCache } from './values.js';
 
 /** As in etcd, an empty store is at revision 1, so the first write creates revision 2. */
 const FIRST_REVISION = revisionOf(1);
@@ -29,12 +29,12 @@ export class KeySpace {
   /** Called for each change, after the index is updated. */
   observer: ((current: KeyVersion) => void) | undefined;
   /** Called with the changes of each revision once it is committed. It must not write keys. */
-  onCommit: ((changes: readonly Change[]) => void) | undefined;
+  onCommit: ((changes: readonly KeyChange[]) => void) | undefined;
   /** Called with the changes of the open revision just before it is committed. It may add more. */
-  beforeCommit: ((changes: readonly Change[]) => void) | undefined;
+  beforeCommit: ((changes: readonly KeyChange[]) => void) | undefined;
   private readonly values: ValueCache;
   /** The changes in the open revision. */
-  private open: Change[] = [];
+  private open: KeyChange[] = [];
 
   constructor(
     private readonly reader: VersionReader,
@@ -174,7 +174,7 @@ export class KeySpace {
   at(entry: KeyEntry, revision: Revision): KeyVersion | undefined {
     if (revision === 0 || entry.modRevision <= revision) return entry.live ? this.newest(entry) : undefined;
     const ref = entry.liveAt(revision);
-    return ref === undefined ? undefined : retainable(this.read(ref));
+    return ref === undefined ? undefined : retainableVersion(this.read(ref));
   }
 
   /** Like at(), but omits the value of the newest version. Older versions can only be read in full. */

@@ -6,7 +6,7 @@ import type { RangeQuery } from '../types.js';
 const unbounded = 0 as Revision;
 
 /** Returns the key's latest version on this member, or undefined if the key does not exist. */
-export function current(machine: StateMachine, key: Key): KeyVersion | undefined {
+export function currentVersion(machine: StateMachine, key: Key): KeyVersion | undefined {
   const { revision } = machine;
   return machine.range(rangeQuery(key, `${key}\0` as Key, { revision, limit: 1, keysOnly: false })).items[0];
 }
@@ -35,7 +35,7 @@ export function rangeQuery(
 }
 
 /** Returns the key's version just before `revision`, or undefined if it did not exist or has been compacted. */
-export function previous(machine: StateMachine, key: Key, revision: number): KeyVersion | undefined {
+export function previousVersion(machine: StateMachine, key: Key, revision: number): KeyVersion | undefined {
   const ref = machine.versionBefore(key, revision as Revision);
   return ref && machine.read(ref);
 }

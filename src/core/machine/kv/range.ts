@@ -46,7 +46,7 @@ function checkCompacted(keys: KeySpace, { key, end, revision, hidesReserved }: R
  * returned. Without `counting`, `count` stops at the end of the page.
  */
 export function rangeOf(keys: KeySpace, query: RangeQuery, maxBytes: number, counting: boolean): RangeResult {
-  if (!isPlain(query)) return arrangedRange(keys, query);
+  if (!isKeyOrderScan(query)) return arrangedRange(keys, query);
   const isGet = query.end === undefined && !query.keysOnly && !query.countOnly && !query.hidesReserved;
   return isGet ? oneKey(keys, query) : plainRange(keys, query, maxBytes, counting);
 }
@@ -80,7 +80,7 @@ function oneKey(keys: KeySpace, { key, revision }: RangeQuery): RangeResult {
  * Returns true if the query is unfiltered and in key order, so it can run in one pass and load no values past the
  * limit.
  */
-export function isPlain(query: RangeQuery): boolean {
+export function isKeyOrderScan(query: RangeQuery): boolean {
   return query.sortTarget === 'key' && query.sortOrder !== 'descend' && isUnfiltered(query);
 }
 
@@ -119,9 +119,9 @@ function plainRange(keys: KeySpace, query: RangeQuery, maxBytes: number, countin
 
 /** Filters, then sorts, then applies the limit. As in etcd, `count` is taken before all three. */
 function arrangedRange(keys: KeySpace, query: RangeQuery): RangeResult {
-  const scanQuery = beforeArranging(query);
+  const scanQuery = keyOrderedQuery(query);
   const { items: found, count } = plainRange(keys, scanQuery, Number.POSITIVE_INFINITY, true);
-  const { items, more } = arrange(found, query);
+  const { items, more } = filterAndSort(found, query);
   const withValue = ({ key }: KeyVersion): KeyVersion => versionAt(keys, key, query.revision);
   return { kind: 'range', items: scanQuery.keysOnly && !query.keysOnly ? items.map(withValue) : items, count, more };
 }
@@ -141,10 +141,10 @@ export function keysOf(keys: KeySpace, query: KeysQuery): KeysResult {
 }
 
 /**
- * Returns the key-ordered query whose results arrange() then filters and sorts. This reproduces an etcd quirk: with a
+ * Returns the key-ordered query whose results filterAndSort() then filters and sorts. This reproduces an etcd quirk: with a
  * sort target but no sort order, etcd fetches only the first limit + 1 keys and sorts those in ascending order.
  */
-export function beforeArranging(query: RangeQuery): RangeQuery {
+export function keyOrderedQuery(query: RangeQuery): RangeQuery {
   const { limit, sortOrder, sortTarget } = query;
   const unbounded = 0 as Revision;
   return {
@@ -161,7 +161,7 @@ export function beforeArranging(query: RangeQuery): RangeQuery {
 }
 
 /** Filters, sorts and limits the fetched versions. `more` is true if the limit truncated the result. */
-export function arrange(found: readonly KeyVersion[], query: RangeQuery): { items: KeyVersion[]; more: boolean } {
+export function filterAndSort(found: readonly KeyVersion[], query: RangeQuery): { items: KeyVersion[]; more: boolean } {
   const passed = found.filter((version) => passes(version, query)).sort((a, b) => order(a, b, query));
   const items = query.limit > 0 ? passed.slice(0, query.limit) : passed;
   const more = items.length < passed.length;

@@ -30,7 +30,7 @@ let slabUsed = 0;
  * Returns a value that is safe to retain. Copies it if it would pin a much larger buffer, such as a whole network
  * message.
  */
-export function owned(value: Uint8Array): Uint8Array {
+export function retainableValue(value: Uint8Array): Uint8Array {
   const { byteLength } = value;
   if (byteLength === 0) return EMPTY_VALUE;
   if (value.buffer.byteLength <= 2 * byteLength || value.buffer.byteLength <= SLAB_BYTES) return value;
@@ -45,9 +45,9 @@ export function owned(value: Uint8Array): Uint8Array {
   return copy;
 }
 
-/** Returns the version with a value that is safe to retain. See owned(). */
-export function retainable(version: KeyVersion): KeyVersion {
-  const value = owned(version.value);
+/** Returns the version with a value that is safe to retain. See retainableValue(). */
+export function retainableVersion(version: KeyVersion): KeyVersion {
+  const value = retainableValue(version.value);
   return value === version.value ? version : { ...version, value };
 }
 
@@ -74,12 +74,12 @@ export class ValueCache {
       return;
     }
     entry.cacheBits &= ~READ;
-    this.put(entry, retainable(newest));
+    this.put(entry, retainableVersion(newest));
   }
 
   /** Caches the newest version of a key after a cache miss. */
   add(entry: KeyEntry, read: KeyVersion): KeyVersion {
-    const kept = retainable(read);
+    const kept = retainableVersion(read);
     this.put(entry, kept);
     entry.cacheBits |= READ;
     return kept;

@@ -1,7 +1,7 @@
 /** A binary min-heap of deadlines on the cluster clock. Peeking is O(1) and changing a deadline is O(log n). */
 import type { ClusterTime, LeaseId } from '../../../base/ids.js';
 
-export interface Timed<Id extends string = LeaseId> {
+export interface HasDeadline<Id extends string = LeaseId> {
   readonly id: Id;
   deadline: ClusterTime;
   /** The item's position in the heap, maintained by the heap. */
@@ -11,11 +11,11 @@ export interface Timed<Id extends string = LeaseId> {
 /**
  * Ties are broken by id, so the order is independent of insertion order and all members expire items in the same order.
  */
-function before(a: Timed<string>, b: Timed<string>): boolean {
+function before(a: HasDeadline<string>, b: HasDeadline<string>): boolean {
   return a.deadline < b.deadline || (a.deadline === b.deadline && a.id < b.id);
 }
 
-export class DeadlineHeap<T extends Timed<string>> {
+export class DeadlineHeap<T extends HasDeadline<string>> {
   private readonly items: T[] = [];
 
   get first(): T | undefined {

@@ -19,12 +19,12 @@ import type { Batch } from '../batch.js';
 import type { KeyEntry } from '../kv/key-index.js';
 import { eachKey } from '../kv/range.js';
 import type { Parts } from '../parts.js';
-import { holdCopies } from '../registry/held-copies.js';
-import { conditionOfJson, regionOfJson, suspected } from '../registry/instance-json.js';
+import { asSuspect, conditionOfJson, regionOfJson } from '../registry/instance-json.js';
+import { preserveRemoteInstances } from '../registry/remote-preservation.js';
 import type { ServiceState } from '../registry/services.js';
 import { handOverInstances } from '../registry/sharing.js';
 import { deleteLeased, renewIfListed } from '../registry/status-overrides.js';
-import { explainsSilence, hasRenewedInstance, isUnrenewed } from '../registry/unrenewed.js';
+import { explainsMissedRenewals, hasRenewedInstance, isUnrenewed } from '../registry/unrenewed.js';
 import { extendedDeadline } from './extension.js';
 import { grant } from './grant.js';
 import type { Lease } from './leases.js';
@@ -46,7 +46,7 @@ export function expire(parts: Parts, batch: Batch): void {
   const run = new Expiry(
     parts,
     batch.partitioned === true && parts.level >= since.partitionHolds,
-    explainsSilence(parts, batch),
+    explainsMissedRenewals(parts, batch),
   );
   services.endCoveredHolds(clock);
   let left = bounds.expiriesPerEntry;
@@ -95,7 +95,7 @@ class Expiry {
    */
   expireClientLease(lease: Lease): number {
     const { keys, leases, services, bounds, level } = this.parts;
-    holdCopies(this.parts, lease);
+    preserveRemoteInstances(this.parts, lease);
     handOverInstances(this.parts, lease);
     for (const key of [...lease.keys].filter((each) => this.isExempt(each)).sort())
       deleteLeased(this.parts, key, present(keys.index.get(key), 'a leased key must be in the index'));
@@ -167,7 +167,7 @@ class Expiry {
     const instance = parseObject(keys.newest(entry).value) ?? {};
     // A service's exported pods share one long lease, so they always expire together, and are outdated by then.
     if (level >= since.exportExpiry && isObject(instance.origin) && instance.origin.kind === 'kubernetes') return true;
-    // Remote instances have their own rule (held-copies.ts).
+    // Remote instances have their own rule (remote-preservation.ts).
     if (level >= since.regions && regionOfJson(instance) !== undefined) return true;
     // Stopping a drained instance is a planned change, even if nothing deregisters it.
     return conditionOfJson(instance) === 'withdrawn';
@@ -210,7 +210,7 @@ class Expiry {
     const { guard: selfPreservation } = state.settings;
     // The reason is stored in replicated state and must stay byte for byte.
     const reason = `its lease of ${lease.ttlMs} ms was not renewed, as those of most of its service`;
-    const json = suspected(keys.newest(entry).value, lease.id, reason, wallMs, this.parts.level);
+    const json = asSuspect(keys.newest(entry).value, lease.id, reason, wallMs, this.parts.level);
     const unrenewed = isUnrenewed(this.parts, lease);
     // If the revision is full, store only a self-preservation record. Still list one instance per service as suspect,
     // because that makes later revisions relist the rest.

@@ -14,9 +14,9 @@ import { isZnode } from '../../model/znode-path.js';
 import { type LeasedKeys, onKeyLeased } from '../auth/leased-keys.js';
 import type { Journal } from '../kv/journal.js';
 import type { LeaseState, SessionState } from '../types.js';
-import { DeadlineHeap, type Timed } from './deadlines.js';
+import { DeadlineHeap, type HasDeadline } from './deadlines.js';
 
-export interface Lease extends Timed, LeasedKeys {
+export interface Lease extends HasDeadline, LeasedKeys {
   /** Constant, except for a ZooKeeper session. */
   ttlMs: number;
   session?: SessionState;

@@ -6,7 +6,7 @@
  */
 import { RESERVED_ROOT } from '../../../base/ranges.js';
 import type { Parts } from '../parts.js';
-import type { Removal } from '../quotas/history-floors.js';
+import type { NamespaceRemoval } from '../quotas/history-floors.js';
 import { historyParts, locationOf } from '../quotas/key-location.js';
 import type { RevisionChanges } from '../types.js';
 
@@ -40,7 +40,7 @@ export function compactReused(parts: Parts, revisions: readonly RevisionChanges[
     }
 }
 
-function compact({ keys, compaction }: Parts, { namespace, revision }: Removal): void {
+function compact({ keys, compaction }: Parts, { namespace, revision }: NamespaceRemoval): void {
   for (const part of historyParts) compaction.beginFor({ scope: 'namespace', name: namespace, part }, revision, true);
   keys.floors.removals.delete(namespace);
 }

@@ -8,7 +8,7 @@ import { segmentOf } from './segment-usage.js';
 import type { StorageUsage } from './storage-usage.js';
 
 /** A namespace, the first path segment of raw keys, or all other raw keys. These do not overlap. */
-export interface Area {
+export interface UsageArea {
   readonly scope: 'namespace' | 'prefix' | 'other';
   readonly name: string;
   readonly usage: Readonly<StorageUsage>;
@@ -16,11 +16,11 @@ export interface Area {
   memoryBytes: number;
 }
 
-export class Areas {
-  readonly all: Area[] = [];
-  private readonly namespaces = new Map<string, Area>();
-  private readonly segments = new Map<string, Area>();
-  private readonly other: Area;
+export class UsageAreas {
+  readonly all: UsageArea[] = [];
+  private readonly namespaces = new Map<string, UsageArea>();
+  private readonly segments = new Map<string, UsageArea>();
+  private readonly other: UsageArea;
 
   constructor({ usage, surchargedKeys }: StateMachine) {
     for (const [name, each] of usage.namespaces) this.namespaces.set(name, this.add('namespace', name, each));
@@ -29,13 +29,13 @@ export class Areas {
     for (const [key, bytes] of surchargedKeys) this.of(key).memoryBytes += bytes;
   }
 
-  of(key: Key): Area {
+  of(key: Key): UsageArea {
     const { namespace, name } = locationOf(key);
     const area = namespace === RAW_KEYS ? this.segments.get(segmentOf(name) ?? '') : this.namespaces.get(namespace);
     return area ?? this.other;
   }
 
-  private add(scope: Area['scope'], name: string, usage: Readonly<StorageUsage>): Area {
+  private add(scope: UsageArea['scope'], name: string, usage: Readonly<StorageUsage>): UsageArea {
     const area = { scope, name, usage, memoryBytes: usage.memoryBytes };
     this.all.push(area);
     return area;
@@ -55,7 +55,7 @@ export function largestConsumerText(machine: StateMachine, resource: 'memory' | 
   const consider = (bytes: number, text: () => string): void => {
     if (bytes > largestBytes) [largest, largestBytes] = [text(), bytes];
   };
-  for (const { scope, name, usage, memoryBytes } of new Areas(machine).all)
+  for (const { scope, name, usage, memoryBytes } of new UsageAreas(machine).all)
     consider(resource === 'memory' ? memoryBytes : usage.bytes, () =>
       scope === 'other' ? 'the raw keys without a common prefix' : quotaOwnerText({ scope, name }),
     );

@@ -34,13 +34,13 @@ interface Overdraft {
 }
 
 /** Returns an empty demand, or undefined if no storage quota can apply to the caller. */
-export function demandOf(parts: Parts, principal = parts.principal): Demand | undefined {
+export function demandOf(parts: Parts, principal = parts.principal): StorageDemand | undefined {
   const { quotas } = parts;
-  return quotas.limitsStorage && !quotas.isExempt(principal, parts.wallMs) ? new Demand(parts) : undefined;
+  return quotas.limitsStorage && !quotas.isExempt(principal, parts.wallMs) ? new StorageDemand(parts) : undefined;
 }
 
 /** The storage that one command would add to each account. */
-export class Demand {
+export class StorageDemand {
   /** In the order in which the command first charged each account, so that all members report the same one. */
   private readonly added = new Map<string, Added>();
   private readonly overdrafts = new Map<string, Overdraft>();
@@ -141,7 +141,7 @@ export function checkReplacementQuota(
   instances: readonly Pick<InstanceWrite, 'key' | 'json'>[],
 ): ErrorResult | undefined {
   if (!demandOf(parts)) return undefined;
-  const demand = new Demand(parts, true);
+  const demand = new StorageDemand(parts, true);
   for (const { key, json } of instances) {
     const entry = parts.keys.index.get(key);
     if (!entry?.live) continue;

@@ -25,7 +25,7 @@ export interface HistoryFloor extends TenantHistory {
 }
 
 /** A removed namespace whose old revisions can still be read (namespaces/handover.ts). Stored as JSON. */
-export interface Removal {
+export interface NamespaceRemoval {
   readonly namespace: string;
   readonly revision: Revision;
 }
@@ -38,7 +38,7 @@ interface Steps {
 
 export class HistoryFloors {
   /** The floors that are yet to be set, by namespace. */
-  readonly removals: RecordMap<Removal>;
+  readonly removals: RecordMap<NamespaceRemoval>;
   private readonly records: RecordMap<HistoryFloor>;
   /** Built on first use after a change. */
   private steps: Steps | undefined;

@@ -9,7 +9,7 @@ import { configVersion } from '../config/config-view.js';
 import type { Parts } from '../parts.js';
 import type { ErrorResult } from '../types.js';
 import { isUnderPressure, OVERDRAFT_FACTOR } from './ceilings.js';
-import { type Demand, demandOf } from './demand.js';
+import { demandOf, type StorageDemand } from './demand.js';
 import { replaceableVersion } from './derived-versions.js';
 
 /** The versions that a document keeps while one of its byte quotas is under pressure. */
@@ -45,7 +45,7 @@ export function demandOfPublication(
   { changes }: Publication,
   principal = parts.principal,
   rollout?: Rollout,
-): Demand | undefined {
+): StorageDemand | undefined {
   const demand = demandOf(parts, principal);
   if (!demand) return undefined;
   for (const change of changes) {

@@ -9,8 +9,8 @@ import { prefixEnd } from '../../../base/ranges.js';
 import { nodeMaintenance, nodeRoot, textOfKeyPart } from '../../model/agent-record.js';
 import { NACOS_SERVICE_ROOT, parseInstanceKey } from '../../model/registry-keys.js';
 import type { ResourceState } from '../changes/resource-entries.js';
-import { type Scope, scopes } from '../gate.js';
-import { holds } from '../kv/compare.js';
+import { type ChangeScope, scopes } from '../gate.js';
+import { compareSucceeds } from '../kv/compare.js';
 import { eachKey } from '../kv/range.js';
 import type { Parts } from '../parts.js';
 import type { DeleteRangeCommand, NodeFault, Operation, PutCommand, TxnCommand } from '../types.js';
@@ -20,12 +20,12 @@ type ServiceWrite = (PutCommand | DeleteRangeCommand) & { readonly key: `${typeo
 const none: readonly never[] = [];
 
 /** A freeze stops what an operator does, but not what a client does in order to register. */
-export function scopeOfTxn(parts: Parts, txn: TxnCommand): Scope {
+export function scopeOfTxn(parts: Parts, txn: TxnCommand): ChangeScope {
   if (!txn.ownsRecords) return scopes.noNamespace;
   const managed = txn.success.filter(isServiceWrite).filter((write) => isByOperator(parts, write));
   if (managed.length === 0 || parts.level < since.fullTimeline) return scopes.instances;
   // Otherwise the txn writes nothing, and the adapter decides again.
-  const succeeds = txn.compares.every((compare) => holds(parts.keys, compare));
+  const succeeds = txn.compares.every((compare) => compareSucceeds(parts.keys, compare));
   return scopes.ordinary(succeeds ? managed.map(({ key }) => nameOf(key)) : []);
 }
 

@@ -71,7 +71,7 @@ function neverPassedField(health: unknown, before: JsonObject | undefined, level
  * @param known the registration being replaced
  * @returns the JSON of `instance`, which is changed in place
  */
-export function registered(
+export function withInitialState(
   instance: JsonObject,
   known: JsonObject | undefined,
   context: RegistrationContext,
@@ -221,7 +221,7 @@ export function withoutChecks(json: Uint8Array, atMs: number, level: number): Ui
  * Returns the record that self-preservation keeps for an expired instance. It includes the expired lease, so the owner
  * can still deregister. The health becomes SUSPECT, unless the checks were failing or had never passed.
  */
-export function suspected(json: Uint8Array, lease: LeaseId, reason: string, atMs: number, level: number): Uint8Array {
+export function asSuspect(json: Uint8Array, lease: LeaseId, reason: string, atMs: number, level: number): Uint8Array {
   const instance = parseObject(json);
   if (instance === undefined) return json;
   const held = { ...instance, lease };

@@ -12,7 +12,7 @@ import type { InstanceCounts } from '../../model/change-entry.js';
 import { defaultStatus } from '../../model/instance-status.js';
 import { parseInstanceKey, servicePrefix, syncNamespace } from '../../model/registry-keys.js';
 import type { KeySpace } from '../kv/key-space.js';
-import type { Change } from '../types.js';
+import type { KeyChange } from '../types.js';
 import { conditionOfJson, regionOfJson } from './instance-json.js';
 
 export interface InstanceState {
@@ -57,7 +57,7 @@ export function isEvacuation({ instances }: ServiceTransition): boolean {
 interface ChangedService {
   readonly namespace: string;
   readonly service: string;
-  readonly changes: Change[];
+  readonly changes: KeyChange[];
 }
 
 export class InstanceStates {
@@ -71,7 +71,7 @@ export class InstanceStates {
   ) {}
 
   /** Call this or `forget` for every revision that changes an instance. */
-  follow(changes: readonly Change[]): ServiceTransition[] {
+  follow(changes: readonly KeyChange[]): ServiceTransition[] {
     const changed = new Map<string, ChangedService>();
     for (const change of changes) {
       const instance = parseInstanceKey(change.current.key);

@@ -1,4 +1,4 @@
-/** The evacuations, and the instances that they and held-copies.ts have changed. Like ServiceTable, it is derived from the keys. */
+/** The evacuations, and the instances that they and remote-preservation.ts have changed. Like ServiceTable, it is derived from the keys. */
 import { asBuffer, decodeJson } from '../../../base/bytes.js';
 import type { Key, LeaseId } from '../../../base/ids.js';
 import { type JsonObject, parseObject } from '../../../base/json/json-object.js';

@@ -32,7 +32,7 @@ export interface OnLostHost {
 }
 
 /** Returns true if the leader knows of another reason why live instances may fail to renew. */
-export function explainsSilence({ level, clock }: Parts, { partitioned, overload }: Batch): boolean {
+export function explainsMissedRenewals({ level, clock }: Parts, { partitioned, overload }: Batch): boolean {
   if (partitioned === true || overload?.waitingSince !== undefined) return true;
   // The leader repeats an overload notice for longer, to extend leases with long TTLs.
   return overload !== undefined && (level < since.stormRecovery || clock < overload.lastAt + graceMs);
@@ -101,7 +101,8 @@ function objectAt({ keys }: Parts, key: Key): JsonObject {
 export function releaseUnrenewed(parts: Parts, batch: Batch, before: number): void {
   const { services, leases, clock } = parts;
   const { last } = parts.resumption;
-  if (!last || explainsSilence(parts, batch) || Math.floor(clock / sweepMs) === Math.floor(before / sweepMs)) return;
+  if (!last || explainsMissedRenewals(parts, batch) || Math.floor(clock / sweepMs) === Math.floor(before / sweepMs))
+    return;
   const isDue = ({ expiredAt }: Lease) =>
     expiredAt === undefined || (expiredAt <= last.clock && clock >= last.clock + graceMs);
   for (const state of services.withExpired) {

@@ -7,21 +7,21 @@ import { type Action, type AnalysisResult, analysisResultKey, type Decision } fr
 import { type Evidence, evaluate, isRejected, keepBaseline } from '../../model/releases/legacy-analysis.js';
 import {
   type AnalysisSettings,
+  type CanarySelection,
   currentStep,
   isSuspended,
   type Release,
-  type Selection,
 } from '../../model/releases/release.js';
 import type { NextStep } from '../../model/releases/rollout.js';
 import { MAX_ANALYSIS_GAP_MS, MAX_BAD_RESULTS, MAX_INCONCLUSIVE_MS } from '../bounds.js';
-import { heldBy } from '../gate.js';
+import { freezeError } from '../gate.js';
 import type { Parts } from '../parts.js';
 import * as moves from './moves.js';
 
 /** The canaries that the leader has selected in a round. */
-export interface Selections {
+export interface CanarySelections {
   /** More canaries for the current step. */
-  readonly more: Selection | undefined;
+  readonly more: CanarySelection | undefined;
   /** True if the current step still has canaries. Adding more then does not restart its timer. */
   readonly hasCanaries: boolean;
   /** Undefined if the next step is not due. */
@@ -34,7 +34,7 @@ interface Move {
   readonly keepsTime?: boolean;
 }
 
-export function applyDecision(parts: Parts, release: Release, decision: Decision, selections: Selections): void {
+export function applyDecision(parts: Parts, release: Release, decision: Decision, selections: CanarySelections): void {
   const { action, leastMs, isQueued, ...found } = decision;
   const timed = timedResult(parts, release, found, sampleOf(parts, release, decision));
   // Neither a wait for another release or a freeze nor the time before a retry makes the analysis inconclusive.
@@ -51,7 +51,7 @@ export function applyEvidence(
   release: Release,
   analysis: AnalysisSettings,
   evidence: Evidence,
-  selections: Selections,
+  selections: CanarySelections,
 ): void {
   const last = parts.releases.analysisResultOf(release);
   const baseline =
@@ -69,7 +69,7 @@ export function applyEvidence(
   record(parts, release, result, move);
 }
 
-export function refillMove(parts: Parts, release: Release, { more, hasCanaries }: Selections): Move | undefined {
+export function refillMove(parts: Parts, release: Release, { more, hasCanaries }: CanarySelections): Move | undefined {
   if (!more || !moves.isRefill(parts, release, more)) return undefined;
   const cause = byAnalysis(parts, hasCanaries ? message('tooFewCanaries') : message('newCanaries'));
   return { run: () => moves.refill(parts, release, more, cause), keepsTime: release.pinned && hasCanaries };
@@ -102,7 +102,7 @@ function timedMove(
   release: Release,
   { verdict, why, goodMs, unsureMs }: AnalysisResult,
   leastMs: number,
-  { next }: Selections,
+  { next }: CanarySelections,
 ): Move | undefined {
   const step = release.steps[currentStep(release)];
   if (unsureMs >= MAX_INCONCLUSIVE_MS)
@@ -162,7 +162,7 @@ function sampleOf(
 }
 
 function isFrozen(parts: Parts, release: Release): boolean {
-  return heldBy(parts, [release]) !== undefined;
+  return freezeError(parts, [release]) !== undefined;
 }
 
 function byAnalysis({ level }: Parts, reason: string): moves.TransitionCause {

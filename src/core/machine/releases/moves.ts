@@ -1,12 +1,12 @@
 /** State transitions of an open release. Each one writes in the open revision. */
 import { since } from '../../../base/levels.js';
 import {
+  type CanarySelection,
   currentLimit,
   currentStep,
   isSuspended,
   type Pins,
   type Release,
-  type Selection,
   type Suspensions,
   slotsOf,
 } from '../../model/releases/release.js';
@@ -22,22 +22,24 @@ export function advance(parts: Parts, release: Release, next: NextStep, cause: T
   const step = currentStep(release) + 1;
   const steps = next.inserted ? release.steps.toSpliced(step, 0, next.inserted) : release.steps;
   const revision = parts.keys.revision + 1;
-  const resumed = isGivenUp(parts, release) && { undo: { withdrawn: [], resumedAt: revision, changedAt: revision } };
+  const resumed = isSuspendedByAnalysis(parts, release) && {
+    undo: { withdrawn: [], resumedAt: revision, changedAt: revision },
+  };
   if (step < steps.length) admit(parts, { ...release, steps, ...resumed }, step, next, cause);
   else promote(parts, release, cause);
 }
 
 /** Returns true if the release was suspended only because the analysis had paused it. Advancing it ends that. */
-export function isGivenUp({ level }: Parts, { state, byGuard, movedAt, undo }: Release): boolean {
+export function isSuspendedByAnalysis({ level }: Parts, { state, byGuard, movedAt, undo }: Release): boolean {
   return level >= since.requestOutcomes && state === 'WAITING' && byGuard && undo?.suspendedAt === movedAt;
 }
 
 /** Changes the canaries of the current step. */
-export function refill(parts: Parts, release: Release, selection: Selection, cause: TransitionCause): void {
+export function refill(parts: Parts, release: Release, selection: CanarySelection, cause: TransitionCause): void {
   admit(parts, release, currentStep(release), selection, cause);
 }
 
-export function isRefill({ level }: Parts, release: Release, { limit, pins }: Selection): boolean {
+export function isRefill({ level }: Parts, release: Release, { limit, pins }: CanarySelection): boolean {
   const isRemoval = level >= since.canaryRules && (pins?.removed.length || pins?.vacated?.length);
   return limit > currentLimit(release) || Boolean(release.pinned && (pins?.added.length || isRemoval));
 }
@@ -103,7 +105,13 @@ function changeSuspensions(parts: Parts, release: Release, change: Partial<Suspe
   transition(parts, { ...release, undo }, state === 'WAITING' ? { movedBy, movedByUser, byGuard, why } : cause);
 }
 
-function admit(parts: Parts, release: Release, step: number, { limit, pins }: Selection, cause: TransitionCause): void {
+function admit(
+  parts: Parts,
+  release: Release,
+  step: number,
+  { limit, pins }: CanarySelection,
+  cause: TransitionCause,
+): void {
   const admission = { step, limit, revision: parts.keys.revision + 1, pins: pins && capped(release, step, pins) };
   transition(parts, { ...release, state: 'RUNNING', admissions: [...release.admissions, admission] }, cause);
 }

@@ -9,7 +9,7 @@ import type { Bounds } from '../bounds.js';
 import type { Journal } from '../kv/journal.js';
 
 /** Stored as JSON, so the field names are part of the storage format. */
-export interface Progress {
+export interface DeliveryProgress {
   readonly id: number;
   /** The sequence number of the last event that left the front of the backlog. */
   readonly through: number;
@@ -37,22 +37,22 @@ interface Entry {
 }
 
 interface Backlog {
-  progress: Progress;
+  progress: DeliveryProgress;
   /** By sequence number. */
   readonly entries: FairMap<number, Entry>;
   bytes: number;
 }
 
 export interface BacklogView {
-  readonly progress: Progress;
+  readonly progress: DeliveryProgress;
   readonly length: number;
   /** The oldest undelivered event. */
   readonly head: QueuedEvent | undefined;
 }
 
-export class Backlogs {
+export class WebhookBacklogs {
   private readonly events: RecordMap<QueuedEvent>;
-  private readonly progress: RecordMap<Progress>;
+  private readonly progress: RecordMap<DeliveryProgress>;
   private readonly byId = new Map<number, Backlog>();
 
   constructor(
@@ -81,7 +81,7 @@ export class Backlogs {
     this.progress.delete(String(id));
   }
 
-  update(id: number, change: Partial<Progress>): void {
+  update(id: number, change: Partial<DeliveryProgress>): void {
     const backlog = this.byId.get(id);
     if (!backlog) return;
     // The order of the fields is part of the replicated state.
@@ -113,7 +113,7 @@ export class Backlogs {
   }
 
   /** `through` cannot record this, so the stored event does. */
-  private dropFromMiddle(backlog: Backlog, entry: Entry, change: Partial<Progress>): void {
+  private dropFromMiddle(backlog: Backlog, entry: Entry, change: Partial<DeliveryProgress>): void {
     const { id, dropped } = backlog.progress;
     this.release(backlog, entry);
     if (entry.holders > 0)
@@ -135,7 +135,7 @@ export class Backlogs {
   }
 
   /** Removes up to `max` of the oldest events from a backlog, and counts them. */
-  remove(id: number, max: number, counter: 'delivered' | 'dropped', change: Partial<Progress> = {}): void {
+  remove(id: number, max: number, counter: 'delivered' | 'dropped', change: Partial<DeliveryProgress> = {}): void {
     const backlog = this.byId.get(id);
     if (!backlog) return;
     let { through } = backlog.progress;

@@ -7,10 +7,10 @@ import { currentStep, parseRelease, RELEASE_ROOT, type Release } from '../../mod
 import { isSecret } from '../../model/secret.js';
 import type { EventOf, WebhookEvent } from '../../model/webhook-event.js';
 import type { KeySpace } from '../kv/key-space.js';
-import type { Change } from '../types.js';
+import type { KeyChange } from '../types.js';
 
 /** Returns causes before their effects: proposals, then releases, then publications. */
-export function configEvents(keys: KeySpace, changes: readonly Change[]): WebhookEvent[] {
+export function configEvents(keys: KeySpace, changes: readonly KeyChange[]): WebhookEvent[] {
   const proposals: WebhookEvent[] = [];
   const releases: WebhookEvent[] = [];
   const versions: ConfigVersion[] = [];

@@ -4,15 +4,15 @@
  */
 import { present } from '../../../base/assert.js';
 import { since } from '../../../base/levels.js';
-import { WEBHOOK_RECORDS, type Webhook, wants } from '../../model/webhook.js';
+import { matchesEvent, WEBHOOK_RECORDS, type Webhook } from '../../model/webhook.js';
 import { type AlarmData, alarmName, type TokenData, type WebhookEvent } from '../../model/webhook-event.js';
 import { RecordMap } from '../auth/record-map.js';
 import type { Bounds } from '../bounds.js';
 import type { Journal } from '../kv/journal.js';
 import type { Parts } from '../parts.js';
 import type { ServiceTransition } from '../registry/instance-states.js';
-import type { Change } from '../types.js';
-import { Backlogs, type BacklogView } from './backlogs.js';
+import type { KeyChange } from '../types.js';
+import { type BacklogView, WebhookBacklogs } from './backlogs.js';
 import { configEvents } from './config-events.js';
 import { ServiceOutages } from './service-outages.js';
 
@@ -22,7 +22,7 @@ export type WebhookView = Pick<WebhookTable, 'all' | 'get' | 'backlogOf' | 'want
 export class WebhookTable {
   /** Sorted by name. */
   all: readonly Webhook[] = [];
-  readonly backlogs: Backlogs;
+  readonly backlogs: WebhookBacklogs;
   private readonly webhooks: RecordMap<Webhook>;
   private readonly counter: RecordMap<number>;
   private readonly time: RecordMap<number>;
@@ -37,7 +37,7 @@ export class WebhookTable {
     bounds: Bounds,
     private readonly parts: () => Parts,
   ) {
-    this.backlogs = new Backlogs(journal, bounds);
+    this.backlogs = new WebhookBacklogs(journal, bounds);
     this.webhooks = new RecordMap(journal, WEBHOOK_RECORDS);
     this.counter = new RecordMap(journal, 'webhook/counter/');
     this.time = new RecordMap(journal, 'webhook/time/');
@@ -54,7 +54,7 @@ export class WebhookTable {
   }
 
   get wantsAlarms(): boolean {
-    return this.all.some((webhook) => wants(webhook, 'alarm.raised') || wants(webhook, 'alarm.cleared'));
+    return this.all.some((webhook) => matchesEvent(webhook, 'alarm.raised') || matchesEvent(webhook, 'alarm.cleared'));
   }
 
   activeAlarms(): AlarmData[] {
@@ -98,7 +98,7 @@ export class WebhookTable {
   }
 
   /** While there are webhooks, call this for every revision that writes a reserved key. */
-  onCommit(changes: readonly Change[], services: readonly ServiceTransition[]): void {
+  onCommit(changes: readonly KeyChange[], services: readonly ServiceTransition[]): void {
     const parts = this.parts();
     for (const event of configEvents(parts.keys, changes)) this.queue(event);
     const watched = services.filter(({ namespace }) => this.watchesServices(namespace));
@@ -136,11 +136,13 @@ export class WebhookTable {
   }
 
   private readonly watchesServices = (namespace: string): boolean =>
-    this.all.some((each) => wants(each, 'service.down', namespace) || wants(each, 'service.recovered', namespace));
+    this.all.some(
+      (each) => matchesEvent(each, 'service.down', namespace) || matchesEvent(each, 'service.recovered', namespace),
+    );
 
   private queue(event: WebhookEvent): void {
     const namespace = 'namespace' in event.data ? event.data.namespace : undefined;
-    const to = this.all.filter((webhook) => wants(webhook, event.type, namespace)).map(({ id }) => id);
+    const to = this.all.filter((webhook) => matchesEvent(webhook, event.type, namespace)).map(({ id }) => id);
     if (to.length === 0) return;
     const isFair = this.parts().level >= since.fairEviction;
     this.backlogs.append({ ...event, sequence: this.next(), atMs: this.now(), to }, isFair);

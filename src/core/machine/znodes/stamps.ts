@@ -2,12 +2,12 @@
 import type { ZnodeRecord } from '../../model/znode.js';
 import { EMPTY_CONTAINER_MS } from '../bounds.js';
 
-export interface Clocks {
+export interface EntryClocks {
   readonly clock: number;
   readonly wallMs: number;
 }
 
-export function stampData(record: ZnodeRecord, zxid: number, { clock, wallMs }: Clocks): void {
+export function stampData(record: ZnodeRecord, zxid: number, { clock, wallMs }: EntryClocks): void {
   record.mzxid = zxid;
   record.mtime = wallMs;
   record.version = (record.version + 1) | 0;
@@ -20,7 +20,7 @@ export function stampChildCreated(record: ZnodeRecord, zxid: number): void {
   record.childrenEver++;
 }
 
-export function stampChildDeleted(record: ZnodeRecord, zxid: number, { clock }: Clocks): void {
+export function stampChildDeleted(record: ZnodeRecord, zxid: number, { clock }: EntryClocks): void {
   record.pzxid = zxid;
   if (record.isContainer) record.deadline = clock + EMPTY_CONTAINER_MS;
 }

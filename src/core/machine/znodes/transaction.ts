@@ -8,8 +8,8 @@ import {
   ZnodeCode,
   type ZnodeOperation,
 } from '../../model/znode.js';
-import { type Identity, Permission, permits } from '../../model/znode-acl.js';
-import { isBuiltIn, isPath, isReservedPath, namesParent, parentOf } from '../../model/znode-path.js';
+import { Permission, permits, type ZnodeIdentity } from '../../model/znode-acl.js';
+import { hasParentPath, isBuiltIn, isPath, isReservedPath, parentOf } from '../../model/znode-path.js';
 import { EMPTY_VALUE } from '../kv/values.js';
 import type { Parts } from '../parts.js';
 import type { ZnodeOutcome, ZnodeWritten } from '../types.js';
@@ -21,7 +21,7 @@ type Step = DraftNode | ZnodeCode;
 
 interface Author {
   readonly session: LeaseId;
-  readonly identities: readonly Identity[];
+  readonly identities: readonly ZnodeIdentity[];
 }
 
 /** A single write or a multi. Its operations are applied atomically in one revision. */
@@ -165,7 +165,7 @@ export class Transaction {
   }
 
   private parentFor(path: Key, permission: number): Step {
-    if (!namesParent(path)) return ZnodeCode.badArguments;
+    if (!hasParentPath(path)) return ZnodeCode.badArguments;
     return this.permitted(parentOf(path), permission);
   }
 

@@ -27,12 +27,12 @@ import type { Journal } from '../kv/journal.js';
 import type { KeyEntry } from '../kv/key-index.js';
 import type { KeySpace } from '../kv/key-space.js';
 import { EMPTY_VALUE } from '../kv/values.js';
-import { DeadlineHeap, type Timed } from '../leases/deadlines.js';
+import { DeadlineHeap, type HasDeadline } from '../leases/deadlines.js';
 import { ChildIndex } from './children.js';
 import { derivedData } from './discovery/derived-data.js';
 import { IndexSize } from './index-size.js';
 import { ZnodeRecords } from './records.js';
-import { type Clocks, stampChildCreated, stampChildDeleted, stampData } from './stamps.js';
+import { type EntryClocks, stampChildCreated, stampChildDeleted, stampData } from './stamps.js';
 
 const noEvents: readonly ZnodeEvent[] = [];
 const systemRecord: ZnodeRecord = { ...newRecord(0, 0), acl: READ_ONLY_ACL };
@@ -49,13 +49,13 @@ export class ZnodeTree {
   private readonly indexSize: IndexSize;
   private events: ZnodeEvent[] = [];
   /** Container and TTL znodes that have no children and will therefore expire. */
-  private readonly expiring = new Map<Key, Timed<Key>>();
-  private readonly deadlines = new DeadlineHeap<Timed<Key>>();
+  private readonly expiring = new Map<Key, HasDeadline<Key>>();
+  private readonly deadlines = new DeadlineHeap<HasDeadline<Key>>();
 
   constructor(
     private readonly keys: KeySpace,
     journal: Journal,
-    private readonly clocks: () => Clocks,
+    private readonly clocks: () => EntryClocks,
   ) {
     this.records = new ZnodeRecords(journal, keys.usage);
     this.indexSize = new IndexSize(keys);
@@ -80,7 +80,7 @@ export class ZnodeTree {
   }
 
   /** The znode with the earliest deadline. */
-  get next(): Timed<Key> | undefined {
+  get next(): HasDeadline<Key> | undefined {
     return this.deadlines.first;
   }
 

@@ -8,7 +8,7 @@ import { type Release, releasePath } from './release.js';
 
 export const ANALYSIS_ROOT = '/quorate/judgement/';
 
-export interface Counts {
+export interface ConsumerCounts {
   readonly consumers: number;
   /** The number of consumers that are FAILING or have exited unexpectedly. */
   readonly failing: number;
@@ -18,13 +18,13 @@ export interface Counts {
   readonly errors: number;
 }
 
-export type Calls = Pick<Counts, 'calls' | 'errors'>;
+export type RequestCounts = Pick<ConsumerCounts, 'calls' | 'errors'>;
 
 /**
  * Measurements from before the release reached the canaries. `calls` and `errors` cover the canaries, as far as members
  * still have the data.
  */
-export interface Baseline extends Calls {
+export interface Baseline extends RequestCounts {
   /** How many of the failing canaries were already failing when they received the release. */
   readonly chosenFailing: number;
   /** How many of the failing non-canary consumers were already failing when the release started. */
@@ -35,7 +35,7 @@ export interface Baseline extends Calls {
 export interface KeptBaseline extends Baseline {
   readonly step: number;
   /** The part of `calls` and `errors` that earlier steps contributed. */
-  readonly earlier: Calls;
+  readonly earlier: RequestCounts;
 }
 
 export interface Canary {
@@ -93,8 +93,8 @@ export type Action =
 
 export interface AnalysisResult extends Finding {
   /** The canaries, and the other consumers. */
-  readonly chosen: Counts;
-  readonly rest: Counts;
+  readonly chosen: ConsumerCounts;
+  readonly rest: ConsumerCounts;
   /** The number of this analysis round within the release, starting at 1. */
   readonly round: number;
   /**

@@ -4,13 +4,13 @@
  */
 
 import { type Message, message, nested, quoting, verbatim } from '../messages/message.js';
-import type { Baseline, Calls, Canary, Counts, Finding, KeptBaseline } from './analysis.js';
+import type { Baseline, Canary, ConsumerCounts, Finding, KeptBaseline, RequestCounts } from './analysis.js';
 import type { AnalysisSettings } from './release.js';
 
 /** The measurements that the leader has collected. `chosen` are the canaries, and `rest` are the other consumers. */
 export interface Evidence {
-  readonly chosen: Counts;
-  readonly rest: Counts;
+  readonly chosen: ConsumerCounts;
+  readonly rest: ConsumerCounts;
   /** Human-readable examples: one failing canary, and one canary that rejected the release. */
   readonly failure: string;
   readonly refusal: string;
@@ -78,7 +78,7 @@ function evaluateCounts(evidence: Evidence, analysis: AnalysisSettings): Finding
   return evaluateErrorRates(chosen, rest, baseline) ?? { verdict: 'GOOD', why: health };
 }
 
-type Health = Pick<Counts, 'consumers' | 'failing'>;
+type Health = Pick<ConsumerCounts, 'consumers' | 'failing'>;
 
 function without({ consumers, failing }: Health, alreadyFailing = 0): Health {
   return { consumers: consumers - alreadyFailing, failing: failing - alreadyFailing };
@@ -109,7 +109,11 @@ export function keepBaseline(last: KeptBaseline | undefined, reported: Baseline,
 /**
  * Compares error rates. Returns undefined if they give no cause for concern, or if consumers do not report their calls.
  */
-function evaluateErrorRates(chosen: Counts, rest: Counts, baseline: Baseline | undefined): Finding | undefined {
+function evaluateErrorRates(
+  chosen: ConsumerCounts,
+  rest: ConsumerCounts,
+  baseline: Baseline | undefined,
+): Finding | undefined {
   const usesBaseline = rest.consumers === 0 && baseline !== undefined && baseline.calls >= minCalls;
   const control = usesBaseline ? baseline : rest;
   if (chosen.calls + control.calls === 0) return undefined;
@@ -134,7 +138,7 @@ function isAbove(points: number, part: number, total: number, otherPart: number,
  * Returns true if the error rates differ by at least three standard deviations. This is the pooled two-proportion
  * z-test, squared and rearranged to avoid division.
  */
-function isSignificant(a: Calls, b: Calls): boolean {
+function isSignificant(a: RequestCounts, b: RequestCounts): boolean {
   const [n, m, errors] = [BigInt(a.calls), BigInt(b.calls), BigInt(a.errors + b.errors)];
   const difference = BigInt(a.errors) * m - BigInt(b.errors) * n;
   return difference ** 2n * (n + m) >= 9n * errors * (n + m - errors) * n * m;

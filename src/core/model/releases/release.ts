@@ -73,13 +73,13 @@ export interface Pins {
 }
 
 /** Selects as canaries the consumers targeted by a step whose selection hash is listed in `pins` or at most `limit`. */
-export interface Selection {
+export interface CanarySelection {
   readonly limit: number;
   readonly pins?: Pins | undefined;
 }
 
 /** A selection of canaries that applies from `revision` on. */
-export interface Admission extends Selection {
+export interface CanaryAdmission extends CanarySelection {
   readonly step: number;
   readonly revision: number;
 }
@@ -121,7 +121,7 @@ export interface Release {
   readonly versions: readonly ReleasedVersion[];
   readonly steps: readonly Step[];
   /** The history of canary selections. An entry is appended for each step, and whenever a step gets more canaries. */
-  readonly admissions: readonly Admission[];
+  readonly admissions: readonly CanaryAdmission[];
   /**
    * True if the release can list (pin) its canaries individually. Set from feature level `canaryAccuracy` on. Older
    * releases select only by limits and labels, and have no baseline.
@@ -213,7 +213,7 @@ export function currentLimit({ admissions }: Release): number {
 }
 
 /** The attributes of a consumer that canary selection uses. */
-export interface Candidate {
+export interface CanaryCandidate {
   readonly name: string;
   readonly service: string;
   readonly instance: string;
@@ -222,9 +222,9 @@ export interface Candidate {
   readonly labels: Metadata;
 }
 
-const audienceFilters = new WeakMap<Audience, (candidate: Candidate) => boolean>();
+const audienceFilters = new WeakMap<Audience, (candidate: CanaryCandidate) => boolean>();
 
-export function inAudience(who: Audience, candidate: Candidate): boolean {
+export function inAudience(who: Audience, candidate: CanaryCandidate): boolean {
   let filter = audienceFilters.get(who);
   if (filter === undefined) {
     filter = audienceFilter(who);
@@ -233,7 +233,7 @@ export function inAudience(who: Audience, candidate: Candidate): boolean {
   return filter(candidate);
 }
 
-function audienceFilter({ services, zones, versions, expressions }: Audience): (candidate: Candidate) => boolean {
+function audienceFilter({ services, zones, versions, expressions }: Audience): (candidate: CanaryCandidate) => boolean {
   const conditions = expressions.map((expression) => metadataFilter(expression, 'expressions'));
   const among = (list: readonly string[], value: string) => list.length === 0 || list.includes(value);
   return (candidate) =>
@@ -247,7 +247,7 @@ function audienceFilter({ services, zones, versions, expressions }: Audience): (
 export const NAME_ATTRIBUTE = '@name';
 
 /** Returns the attributes that expressions and `by` can refer to. */
-export function attributesOf(candidate: Candidate): Metadata {
+export function attributesOf(candidate: CanaryCandidate): Metadata {
   const { zone, version, instance, labels } = candidate;
   return {
     ...(zone && { zone }),
@@ -263,7 +263,7 @@ export function attributesUsedBy({ who, by }: Pick<Step, 'who' | 'by'>): string[
   return [by, ...who.expressions.map(keyOfExpression)].filter(Boolean);
 }
 
-export interface Membership {
+export interface CanaryEnrollment {
   /** The revision at which the consumer joined the release. */
   readonly enteredAt?: number;
   /** The revision at which the consumer was replaced as a canary, unless it has been selected again. */
@@ -277,13 +277,13 @@ export interface Membership {
  * @param rankOf returns the consumer's selection hash for an attribute (empty for its name), or undefined if it has
  * none
  */
-export function membershipOf(
+export function enrollmentOf(
   { steps, admissions }: Release,
-  candidate: Candidate,
+  candidate: CanaryCandidate,
   rankOf: (by: string) => number | undefined,
-): Membership {
+): CanaryEnrollment {
   const isEligible = (step: Step) => inAudience(step.who, candidate) && (step.bake || !isBakeOnly(candidate));
-  let membership: Membership = {};
+  let membership: CanaryEnrollment = {};
   let rank: number | undefined;
   let rankedStep: Step | undefined;
   for (const { step: index, limit, pins, revision } of admissions) {
@@ -304,14 +304,14 @@ export function afterSuspensions(
   { suspendedAt, resumedAt = 0, withdrawn }: Suspensions,
   enteredAt: number,
   rank: number,
-): Membership {
+): CanaryEnrollment {
   const own = withdrawn.findLast((each) => each.rank === rank);
   const removedAt = own && own.retriedAt === undefined ? own.at : suspendedAt;
   if (removedAt !== undefined) return { removedAt, isWithheld: true };
   return { enteredAt: Math.max(enteredAt, resumedAt, own?.retriedAt ?? 0) };
 }
 
-export function isBakeOnly({ labels }: Pick<Candidate, 'labels'>): boolean {
+export function isBakeOnly({ labels }: Pick<CanaryCandidate, 'labels'>): boolean {
   return Object.hasOwn(labels, bakeOnlyLabel);
 }
 
@@ -329,13 +329,13 @@ export function hasRemovedCanaries({ admissions, undo }: Release): boolean {
 }
 
 /** The selection hashes that a step lists. */
-export interface Slots {
+export interface CanarySlots {
   readonly pinned: Set<number>;
   readonly vacated: Set<number>;
 }
 
 /** Includes the slots of earlier steps that target the same consumers and hash the same attribute. */
-export function slotsOf({ steps, admissions }: Pick<Release, 'steps' | 'admissions'>, index: number): Slots {
+export function slotsOf({ steps, admissions }: Pick<Release, 'steps' | 'admissions'>, index: number): CanarySlots {
   const scopes = steps.map(({ who, by }) => JSON.stringify([who, by]));
   const [pinned, vacated] = [new Set<number>(), new Set<number>()];
   for (const { step, pins } of admissions) {

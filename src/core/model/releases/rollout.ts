@@ -1,5 +1,5 @@
 /** The steps and analysis settings of a canary release. */
-import { type AnalysisSettings, MAX_RANK, NO_RANK, type Selection, type Step } from './release.js';
+import { type AnalysisSettings, type CanarySelection, MAX_RANK, NO_RANK, type Step } from './release.js';
 
 export interface Rollout {
   readonly steps: readonly Step[];
@@ -11,12 +11,12 @@ export interface Rollout {
  * The input for starting a release, including the first step's canaries. If none are selected, the leader selects them
  * later.
  */
-export interface ReleasePlan extends Rollout, Selection {
+export interface ReleasePlan extends Rollout, CanarySelection {
   readonly salt: string;
 }
 
 /** The canaries of a release's next step. */
-export interface NextStep extends Selection {
+export interface NextStep extends CanarySelection {
   /** A step to insert first. The selection is then for that step. */
   readonly inserted?: Step | undefined;
 }

@@ -4,7 +4,7 @@ import { concurrently } from '../../../base/async/concurrently.js';
 import { byline } from '../../../base/documents/provenance.js';
 import { reasonOf } from '../../../client/errors.js';
 import type { ConfigDocument } from '../../../client/index.js';
-import type { Resource } from '../../../core/model/ownership.js';
+import type { ResourceRef } from '../../../core/model/ownership.js';
 import { CommandExit } from '../../../terminal/exit-codes.js';
 import { time } from '../../../terminal/output/table.js';
 import { idOf, type Pending } from '../change.js';
@@ -47,7 +47,7 @@ export async function findOutsideEdits(
 /** Stops the apply, if the manifest asks for that. A plan only warns, because it is also used to show drift. */
 export function reportOverwrite(
   { directory, options, problems, warnings }: PlanContext,
-  resource: Resource,
+  resource: ResourceRef,
   note: string,
 ): void {
   if (directory.manifest.onDrift !== 'stop' || options.overwrite) return;

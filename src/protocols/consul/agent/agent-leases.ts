@@ -3,7 +3,7 @@
 import { createHash } from 'node:crypto';
 import type { LeaseId } from '../../../base/ids.js';
 import { limits } from '../../../base/limits.js';
-import { current } from '../../../core/machine/kv/range-query.js';
+import { currentVersion } from '../../../core/machine/kv/range-query.js';
 import type { StateMachine } from '../../../core/machine/state-machine.js';
 import { forkRevision } from '../../../core/model/era.js';
 import type { KeyVersion } from '../../../core/model/key-version.js';
@@ -38,13 +38,13 @@ export function agentLeaseIn(txn: RecordTxn, node: string): AgentLease | undefin
 
 /** Returns the node's lease if the agent with this key holds it. */
 export function leaseHeldWith(machine: StateMachine, node: string, key: string): AgentLease | undefined {
-  const found = parseAgentLease(node, current(machine, agentKey(node)));
+  const found = parseAgentLease(node, currentVersion(machine, agentKey(node)));
   return found?.sha256 === hashOfKey(key) ? found : undefined;
 }
 
 /** Returns true if the node's agent last joined before a restore. Its definitions may have changed since the backup. */
 export function joinedBeforeRestore(machine: StateMachine, node: string): boolean {
-  return (current(machine, agentKey(node))?.modRevision ?? 0) < forkRevision(machine.era);
+  return (currentVersion(machine, agentKey(node))?.modRevision ?? 0) < forkRevision(machine.era);
 }
 
 /** Returns the agent that forwarded a request, `unknown` if its key is not valid, or undefined for a direct request. */

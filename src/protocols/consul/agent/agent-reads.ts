@@ -4,7 +4,7 @@ import { createHash } from 'node:crypto';
 import type { Key } from '../../../base/ids.js';
 import { isObject } from '../../../base/json/json-object.js';
 import { prefixRange } from '../../../base/ranges.js';
-import { current } from '../../../core/machine/kv/range-query.js';
+import { currentVersion } from '../../../core/machine/kv/range-query.js';
 import { nodeKey } from '../../../core/model/agent-record.js';
 import { instancePermission } from '../../../core/model/instance-permission.js';
 import { ReadFilter } from '../../../core/model/read-filter.js';
@@ -64,7 +64,7 @@ function onService(request: ConsulRequest): void {
   const indexKey = serviceKey(host.node, id);
   let authorized: Key | undefined;
   const query: Query = (machine, found) => {
-    const index = current(machine, indexKey);
+    const index = currentVersion(machine, indexKey);
     const version = index && indexedInstance(machine, index);
     const view = version && serviceOf(version);
     if (view?.agent.id !== id || isCopiedService(machine, host.node, id))
@@ -95,7 +95,7 @@ function onChecks(request: ConsulRequest): void {
   request.call.caller.requireOrFilter(someService('read'));
   const filter = filterIn(request);
   request.call.readAt(undefined, (state) => {
-    const version = current(state, nodeKey(request.clientHost.node));
+    const version = currentVersion(state, nodeKey(request.clientHost.node));
     const nodeChecks =
       version && !isCopiedNode(state, request.clientHost.node)
         ? nodeOfVersion(version).checks.filter(({ id }) => id !== 'serfHealth')

@@ -9,7 +9,7 @@ import { lineageHeaders } from '../../../base/lineage.js';
 import { isHost, isUnspecified } from '../../../base/settings/address.js';
 import { errorMessage } from '../../../base/thrown.js';
 import { wallNow } from '../../../base/wall-clock.js';
-import { current } from '../../../core/machine/kv/range-query.js';
+import { currentVersion } from '../../../core/machine/kv/range-query.js';
 import { isProbed, lostSince, nodeKey, nodeRecordOf } from '../../../core/model/agent-record.js';
 import { need } from '../../../core/model/grant.js';
 import { featureLevelError } from '../../../core/model/level-error.js';
@@ -171,7 +171,7 @@ function onHeartbeat(request: ConsulRequest, renewals: KeepAliveBatcher, dns: Ag
     ]),
   );
   const held = leaseHeldWith(call.machine, node, key);
-  const version = current(call.machine, nodeKey(node));
+  const version = currentVersion(call.machine, nodeKey(node));
   // If a catalog write has failed `serfHealth`, joining again restores it.
   if (!held || !version || lostSince(nodeRecordOf(version)) !== undefined) throw unknownAgent();
   if (joinedBeforeRestore(call.machine, node)) throw unknownAgent();
@@ -196,7 +196,7 @@ function storeAgentResults(txn: RecordTxn, node: string, results: ReadonlyMap<st
 
 function replyWithChecks(request: ConsulRequest, node: string, knownHash: string | undefined): void {
   const { machine, balancer } = request.call;
-  const version = current(machine, nodeKey(node));
+  const version = currentVersion(machine, nodeKey(node));
   const owners = [
     version && nodeRecordOf(version),
     ...indexedAgents(machine, servicesOf(node)).map(([, each]) => each),

@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { Key } from '../../../base/ids.js';
 import {
   type CheckRecord,
-  type Declared,
+  type DeclaredIds,
   isProbed,
   lostHostCheck,
   lostSince,
@@ -16,7 +16,7 @@ import { deregisterNode, deregisterService, inheritAddress, instancesOn } from '
 import { removeCheck, restartTtl, setChecks } from '../checks/check-writes.js';
 import { takeOverOwnNode } from '../import/import-takeover.js';
 
-type Host = Pick<NodeRecord, 'name' | 'address' | 'meta'> & { readonly agent: Declared };
+type Host = Pick<NodeRecord, 'name' | 'address' | 'meta'> & { readonly agent: DeclaredIds };
 
 interface Arrival {
   /** The agent is a new process. */
@@ -108,8 +108,8 @@ function asStored(record: object): unknown {
   return JSON.parse(JSON.stringify(record));
 }
 
-function removeUndeclared(txn: RecordTxn, node: string, before: Declared, after: Declared, now: number): void {
-  const removed = (kind: keyof Declared): readonly string[] => {
+function removeUndeclared(txn: RecordTxn, node: string, before: DeclaredIds, after: DeclaredIds, now: number): void {
+  const removed = (kind: keyof DeclaredIds): readonly string[] => {
     const kept = new Set(after[kind]);
     return before[kind].filter((id) => !kept.has(id));
   };

@@ -9,7 +9,7 @@ import type { Key } from '../../../base/ids.js';
 import { limits } from '../../../base/limits.js';
 import type { Log } from '../../../base/log.js';
 import { wallNow } from '../../../base/wall-clock.js';
-import { current } from '../../../core/machine/kv/range-query.js';
+import { currentVersion } from '../../../core/machine/kv/range-query.js';
 import {
   lostSince,
   type NodeRecord,
@@ -83,7 +83,7 @@ export class LostHosts {
   private onChange(key: Key): void {
     this.boundary.retry(key, () => {
       const name = textOfKeyPart(key.slice(key.lastIndexOf('/') + 1));
-      if (current(this.replica.machine, agentKey(name)) || !this.nodeNamed(name)?.agent) this.lost.delete(name);
+      if (currentVersion(this.replica.machine, agentKey(name)) || !this.nodeNamed(name)?.agent) this.lost.delete(name);
       else if (!this.lost.has(name)) {
         this.lost.add(name);
         this.nextRoundAt = 0;
@@ -93,7 +93,7 @@ export class LostHosts {
   }
 
   private nodeNamed(name: string): NodeRecord | undefined {
-    const version = current(this.replica.machine, nodeKey(name));
+    const version = currentVersion(this.replica.machine, nodeKey(name));
     return version && nodeRecordOf(version);
   }
 
@@ -119,7 +119,7 @@ export class LostHosts {
       const node = this.nodeNamed(name);
       if (!node) return [];
       const lostAtMs = lostSince(node);
-      const hasLeft = current(machine, stoppedKey(name)) !== undefined;
+      const hasLeft = currentVersion(machine, stoppedKey(name)) !== undefined;
       const isPlanned = hasLeft || node.checks?.some(({ id }) => id === nodeMaintenance);
       const instances = indexedAgents(machine, servicesOf(name)).map(([key, { heldUntilMs }]) => ({
         key,

@@ -2,7 +2,7 @@
  * Service maintenance mode is stored as a status override, which outlives the instance unless it is removed explicitly.
  */
 import type { Key } from '../../../base/ids.js';
-import { current } from '../../../core/machine/kv/range-query.js';
+import { currentVersion } from '../../../core/machine/kv/range-query.js';
 import { parseStatusOverride } from '../../../core/machine/registry/instance-status-json.js';
 import { statusOverrideKey } from '../../../core/model/registry-keys.js';
 import type { RecordTxn } from '../../../server/call/record-txn.js';
@@ -17,7 +17,7 @@ export const maintenanceOperator = 'consul';
 export function isInMaintenance(txn: RecordTxn, instance: Key): boolean {
   // Read the status override outside the txn. Each read inside it adds a comparison, and deleting a large node would
   // need one per service.
-  const overrideRecord = current(txn.machine, statusOverrideKey(instance));
+  const overrideRecord = currentVersion(txn.machine, statusOverrideKey(instance));
   return (
     overrideRecord !== undefined && parseStatusOverride(overrideRecord.value)?.operatorName === maintenanceOperator
   );

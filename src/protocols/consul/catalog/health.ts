@@ -1,5 +1,5 @@
 import { jsonList } from '../../../base/json/json-pieces.js';
-import { current } from '../../../core/machine/kv/range-query.js';
+import { currentVersion } from '../../../core/machine/kv/range-query.js';
 import { type AgentRecord, nodeKey, nodeMaintenance } from '../../../core/model/agent-record.js';
 import { instancePermission } from '../../../core/model/instance-permission.js';
 import { consulError } from '../../../foreign/consul/error.js';
@@ -47,7 +47,7 @@ function onAgentHealth(request: ConsulRequest, matches: (agent: AgentRecord) => 
   const { call } = request;
   call.caller.requireAtLeast(someService('read'));
   call.readAt(undefined, (machine) => {
-    const version = current(machine, nodeKey(request.clientHost.node));
+    const version = currentVersion(machine, nodeKey(request.clientHost.node));
     const ofNode = version ? nodeOfVersion(version).checks : [];
     // Services in several namespaces may have this name.
     const found = ownServices(request).filter(

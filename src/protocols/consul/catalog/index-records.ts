@@ -4,7 +4,7 @@
  */
 import { asBuffer } from '../../../base/bytes.js';
 import type { Key } from '../../../base/ids.js';
-import { current, rangeQuery } from '../../../core/machine/kv/range-query.js';
+import { currentVersion, rangeQuery } from '../../../core/machine/kv/range-query.js';
 import type { StateMachine } from '../../../core/machine/state-machine.js';
 import { type AgentRecord, agentOfVersion, mayHaveAgent } from '../../../core/model/agent-record.js';
 import { checkRoot, ttlRoot } from '../../../core/model/consul-keys.js';
@@ -30,7 +30,7 @@ export function recordsIn(machine: StateMachine, { key, end }: Range): readonly 
  */
 export function indexedInstance(machine: StateMachine, index: KeyVersion): KeyVersion | undefined {
   const key = indexTarget(index);
-  const version = key === '' ? undefined : current(machine, key);
+  const version = key === '' ? undefined : currentVersion(machine, key);
   return version && mayHaveAgent(version) ? version : undefined;
 }
 

@@ -5,7 +5,7 @@
 
 import type { Key } from '../../../base/ids.js';
 import { type JsonObject, parseObject } from '../../../base/json/json-object.js';
-import { current } from '../../../core/machine/kv/range-query.js';
+import { currentVersion } from '../../../core/machine/kv/range-query.js';
 import { faultOfChecks } from '../../../core/machine/registry/reported-health.js';
 import type { StateMachine } from '../../../core/machine/state-machine.js';
 import {
@@ -79,7 +79,7 @@ export function parseRegistration(version: KeyVersion): Registration | undefined
 export function ownerOfInvalidCheck(machine: StateMachine, node: string, id: string): Key | '' | undefined {
   const hasCheck = ({ checks = [] }: Pick<NodeRecord, 'checks'>) =>
     checks.some((check) => check.id === id && check.problem !== undefined);
-  const version = current(machine, nodeKey(node));
+  const version = currentVersion(machine, nodeKey(node));
   if (version && hasCheck(nodeRecordOf(version))) return '';
   return indexedAgents(machine, servicesOf(node)).find(([, agent]) => hasCheck(agent))?.[0];
 }

@@ -1,6 +1,6 @@
 /** Presents registry instances as Consul services, nodes and checks, whichever protocol registered them. */
 import type { Key } from '../../../base/ids.js';
-import { current } from '../../../core/machine/kv/range-query.js';
+import { currentVersion } from '../../../core/machine/kv/range-query.js';
 import type { StateMachine } from '../../../core/machine/state-machine.js';
 import {
   type AgentRecord,
@@ -178,7 +178,7 @@ export function nodeOfRecord(record: NodeRecord, createIndex: number, modifyInde
 
 /** Returns a service's node. An unregistered node is synthesized from the service's address. */
 export function nodeOf(machine: StateMachine, { agent, nodeAddress, createIndex }: ServiceView): NodeView {
-  const version = current(machine, nodeKey(agent.node));
+  const version = currentVersion(machine, nodeKey(agent.node));
   if (version) return nodeOfVersion(version);
   return nodeOfRecord({ name: agent.node, address: nodeAddress }, createIndex, createIndex);
 }

@@ -1,6 +1,6 @@
 /** Translates a Consul check definition into a check of the health-check engine. */
 
-import { current } from '../../../core/machine/kv/range-query.js';
+import { currentVersion } from '../../../core/machine/kv/range-query.js';
 import type { StateMachine } from '../../../core/machine/state-machine.js';
 import { type CheckRecord, isProbed, nodeKey } from '../../../core/model/agent-record.js';
 import { networkCheckOf, timingOf } from '../../../foreign/consul/network-check.js';
@@ -41,13 +41,13 @@ function aliasTarget(
   node: string,
   serviceId: string | undefined,
 ): ReturnType<AliasCheck['read']> {
-  const version = current(machine, nodeKey(node));
+  const version = currentVersion(machine, nodeKey(node));
   const ofNode = version ? nodeOfVersion(version).checks : [];
   // With authentication enabled, treat the target's details as confidential: a caller who can read an alias check may
   // lack permission to read the check that it mirrors.
   const isConfidential = machine.auth.enabled;
   if (serviceId === undefined) return { checks: ofNode, isConfidential };
-  const index = current(machine, serviceKey(node, serviceId));
+  const index = currentVersion(machine, serviceKey(node, serviceId));
   const instance = index && indexedInstance(machine, index);
   if (!instance) return { missing: `service ${serviceId} does not exist on node ${node}` };
   return { checks: [...ofNode, ...serviceOf(instance).checks], isConfidential };

@@ -1,7 +1,7 @@
 /** Watches the checks in Consul service and node records, and registers them with the health-check engine. */
 import type { Key, MemberId } from '../../../base/ids.js';
 import type { Log } from '../../../base/log.js';
-import { current } from '../../../core/machine/kv/range-query.js';
+import { currentVersion } from '../../../core/machine/kv/range-query.js';
 import { agentOfVersion, type CheckRecord, nodeKey, nodeRecordOf } from '../../../core/model/agent-record.js';
 import type { KeyVersion } from '../../../core/model/key-version.js';
 import type { CheckStore, StoredCheck } from '../../../probes/stored-check.js';
@@ -97,11 +97,12 @@ export class CheckSource {
     this.watcher?.cancel();
     this.watcher = hub.watch([allNodes, ttlSpan], machine.revision, sink);
     for (const key of machine.keysAt({ ...allNodes, ...everything }).keys) {
-      const version = current(machine, key);
+      const version = currentVersion(machine, key);
       if (version) this.onVersion(version);
     }
     // Drop nodes that no longer exist, because the watch may have missed deletions that were compacted.
-    for (const key of this.holders.keys()) if (key.startsWith(allNodes.key) && !current(machine, key)) this.drop(key);
+    for (const key of this.holders.keys())
+      if (key.startsWith(allNodes.key) && !currentVersion(machine, key)) this.drop(key);
     for (const handle of this.byTtlKey.values()) handle.checkTtl();
   }
 
@@ -147,7 +148,7 @@ export class CheckSource {
   }
 
   private holderOf(key: Key, node: string): Holder {
-    const version = current(this.options.replica.machine, nodeKey(node));
+    const version = currentVersion(this.options.replica.machine, nodeKey(node));
     const record = version && nodeRecordOf(version);
     const nodeAddress = record?.address ?? '';
     const hasAgent = record?.agent !== undefined;
@@ -176,7 +177,7 @@ export class CheckSource {
     const { writer } = this;
     return {
       report: (status, output, done) => results.add(id, { status, output, definition }, done),
-      isRenewed: () => current(this.options.replica.machine, ttlKey(node, id)) !== undefined,
+      isRenewed: () => currentVersion(this.options.replica.machine, ttlKey(node, id)) !== undefined,
       expire: () => writer.expireTtl(node, id),
       deregister: (afterMs) => writer.removeCritical(node, id, afterMs),
     };

@@ -2,7 +2,7 @@
 
 import type { Key, LeaseId } from '../../../base/ids.js';
 import { wallNow } from '../../../base/wall-clock.js';
-import { current } from '../../../core/machine/kv/range-query.js';
+import { currentVersion } from '../../../core/machine/kv/range-query.js';
 import type { StateMachine as State } from '../../../core/machine/state-machine.js';
 import { instancePermission } from '../../../core/model/instance-permission.js';
 import { consulError } from '../../../foreign/consul/error.js';
@@ -63,7 +63,7 @@ export class ReportedChecks {
     id: string,
     { status, output }: Report,
   ): { readonly lease: LeaseId; readonly instance: Key } | undefined {
-    const index = current(machine, checkKey(node, id));
+    const index = currentVersion(machine, checkKey(node, id));
     const version = index && indexedInstance(machine, index);
     const check = version && serviceOf(version).checks.find((each) => each.id === id);
     if (check?.status !== status || check.definition?.ttlMs === undefined) return undefined;

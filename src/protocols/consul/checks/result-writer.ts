@@ -2,7 +2,7 @@ import { QuorateError } from '../../../base/errors.js';
 import type { Boundary } from '../../../base/faults.js';
 import type { Key } from '../../../base/ids.js';
 import type { Log } from '../../../base/log.js';
-import { current, previous } from '../../../core/machine/kv/range-query.js';
+import { currentVersion, previousVersion } from '../../../core/machine/kv/range-query.js';
 import type { CheckRecord } from '../../../core/model/agent-record.js';
 import type { Clock } from '../../../probes/clock.js';
 import type { Replica } from '../../../replica/types.js';
@@ -64,11 +64,11 @@ export class ResultWriter {
   cleanUpAfter(key: Key): void {
     const { machine } = this.replica;
     if (!mayBeConsulInstance(key)) return;
-    const version = previous(machine, key, machine.lastDeletion(key));
+    const version = previousVersion(machine, key, machine.lastDeletion(key));
     const registration = version && parseRegistration(version);
     if (!registration) return;
     const { node, id } = registration.json.agent;
-    const index = current(machine, serviceKey(node, id));
+    const index = currentVersion(machine, serviceKey(node, id));
     const isIndexed = registration.isValid ? index && indexTarget(index) === key : indexKeysOf(machine, key).length > 0;
     if (!isIndexed) return;
     this.transact(`cleaning up after ${key}`, noop, (txn) => {

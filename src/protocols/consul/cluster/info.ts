@@ -1,7 +1,7 @@
 /** Endpoints that describe the agent and the cluster. */
 
 import { parseAddress } from '../../../base/settings/address.js';
-import { current } from '../../../core/machine/kv/range-query.js';
+import { currentVersion } from '../../../core/machine/kv/range-query.js';
 import { lostSince, nodeKey } from '../../../core/model/agent-record.js';
 import { need } from '../../../core/model/grant.js';
 import { ReadFilter } from '../../../core/model/read-filter.js';
@@ -101,7 +101,7 @@ function ownAgent(request: ConsulRequest): Agent {
   const all = servers(request);
   const server = all.find(({ name }) => name === clientHost.node);
   if (server) return server;
-  const version = current(call.machine, nodeKey(clientHost.node));
+  const version = currentVersion(call.machine, nodeKey(clientHost.node));
   const node = version && nodeOfVersion(version);
   return {
     name: clientHost.node,
@@ -169,7 +169,7 @@ function onSelf(request: ConsulRequest): void {
   const minSessionTtlNs = 10_000_000_000;
   const own = ownAgent(request);
   const { node, hasAgent } = request.clientHost;
-  const version = hasAgent ? current(request.call.machine, nodeKey(node)) : undefined;
+  const version = hasAgent ? currentVersion(request.call.machine, nodeKey(node)) : undefined;
   request.reply({
     Config: {
       Datacenter: datacenter,

@@ -5,7 +5,7 @@
  */
 import type { Key } from '../../../base/ids.js';
 import { prefixRange } from '../../../base/ranges.js';
-import { current } from '../../../core/machine/kv/range-query.js';
+import { currentVersion } from '../../../core/machine/kv/range-query.js';
 import type { StateMachine } from '../../../core/machine/state-machine.js';
 import { keyPart } from '../../../core/model/agent-record.js';
 import { consulRoot } from '../../../core/model/consul-keys.js';
@@ -36,11 +36,11 @@ export function markerOf(version: KeyVersion | undefined): Marker | undefined {
 }
 
 export function isCopiedNode(machine: StateMachine, node: string): boolean {
-  return markerOf(current(machine, nodeMarkerKey(node))) === 'copy';
+  return markerOf(currentVersion(machine, nodeMarkerKey(node))) === 'copy';
 }
 
 export function isCopiedService(machine: StateMachine, node: string, id: string): boolean {
-  return markerOf(current(machine, serviceMarkerKey(node, id))) === 'copy';
+  return markerOf(currentVersion(machine, serviceMarkerKey(node, id))) === 'copy';
 }
 
 export function isCopiedOwner(machine: StateMachine, owner: Owner): boolean {

@@ -1,5 +1,5 @@
 /** Replaces imported copies when their host or application registers directly with Quorate. */
-import { current } from '../../../core/machine/kv/range-query.js';
+import { currentVersion } from '../../../core/machine/kv/range-query.js';
 import { parseInstanceKey } from '../../../core/model/registry-keys.js';
 import { findSameInstance, hostsOf, type Placement } from '../../../core/model/same-instance.js';
 import type { ServiceDefinition } from '../../../foreign/consul/definitions.js';
@@ -74,7 +74,7 @@ function findCopy(
 ): { readonly node: string; readonly id: string } | undefined {
   const live = placementOf(definition, nodeAddress);
   const candidates = copiesOn(machine, hostsOf(live), definition.agent.name).flatMap(([node, id]) => {
-    const index = current(machine, serviceKey(node, id));
+    const index = currentVersion(machine, serviceKey(node, id));
     const version = index && indexedInstance(machine, index);
     if (!version || parseInstanceKey(version.key)?.namespace !== namespace) return [];
     const view = serviceOf(version);

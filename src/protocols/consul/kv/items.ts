@@ -8,7 +8,7 @@ import { asBuffer } from '../../../base/bytes.js';
 import { type Key, keyBytes, type LeaseId, NO_LEASE } from '../../../base/ids.js';
 import { since } from '../../../base/levels.js';
 import { prefixRange } from '../../../base/ranges.js';
-import { current, rangeQuery } from '../../../core/machine/kv/range-query.js';
+import { currentVersion, rangeQuery } from '../../../core/machine/kv/range-query.js';
 import type { StateMachine } from '../../../core/machine/state-machine.js';
 import { companionOf, type ItemRecord, parseItemRecord } from '../../../core/model/consul-item.js';
 import { companionRoots, delayRoot, itemRoot, lockRoot } from '../../../core/model/consul-keys.js';
@@ -36,7 +36,7 @@ const plain: ItemRecord = { flags: '0', lockIndex: 0 };
 type Get = (key: Key) => KeyVersion | undefined;
 
 export function itemOf(machine: StateMachine, version: KeyVersion): Item {
-  return assembled(machine, version, (key) => current(machine, key));
+  return assembled(machine, version, (key) => currentVersion(machine, key));
 }
 
 function assembled(machine: StateMachine, version: KeyVersion, get: Get): Item {
@@ -180,7 +180,10 @@ export class Items {
     const { value, flags, lockIndex = 0, session } = item;
     // Use 0 as a placeholder, because new create and modify indexes are assigned only when the txn is applied.
     // A txn writes each key once, so a key that it deletes and sets again keeps its create index.
-    const [createIndex, modifyIndex] = [item.createIndex ?? current(this.txn.machine, key)?.createRevision ?? 0, 0];
+    const [createIndex, modifyIndex] = [
+      item.createIndex ?? currentVersion(this.txn.machine, key)?.createRevision ?? 0,
+      0,
+    ];
     this.changed.set(key, { key, value, flags, lockIndex, session, lease, createIndex, modifyIndex });
     this.txn.put(key, value, lease);
     const record = companionKey(itemRoot, key);

@@ -1,5 +1,5 @@
 import { type Key, keyBytes } from '../../../base/ids.js';
-import { current } from '../../../core/machine/kv/range-query.js';
+import { currentVersion } from '../../../core/machine/kv/range-query.js';
 import type { StateMachine } from '../../../core/machine/state-machine.js';
 import { isUint64 } from '../../../core/model/consul-item.js';
 import { isAbandonedRevision } from '../../../core/model/era.js';
@@ -45,7 +45,7 @@ function onOne(request: ConsulRequest): void {
   }
   request.call.require(need.keys('read', key));
   serveBlockingQuery(request, rangesOf(key), (machine, found) => {
-    const version = current(machine, key);
+    const version = currentVersion(machine, key);
     found(version ? resultOf(itemOf(machine, version)) : { index: indexOf(machine, ...rangesOf(key)), ...notFound });
   });
 }

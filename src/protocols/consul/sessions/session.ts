@@ -4,7 +4,7 @@ import { NO_LEASE } from '../../../base/ids.js';
 import { denied } from '../../../core/machine/auth/errors.js';
 import { NOT_ALLOWED } from '../../../core/machine/commands/lease-keep-alive.js';
 import { asError } from '../../../core/machine/failure.js';
-import { current } from '../../../core/machine/kv/range-query.js';
+import { currentVersion } from '../../../core/machine/kv/range-query.js';
 import { lostSince } from '../../../core/model/agent-record.js';
 import { maxDurationMs } from '../../../core/model/agent-record-reader.js';
 import { need } from '../../../core/model/grant.js';
@@ -147,7 +147,7 @@ function onRenew(request: ConsulRequest): void {
   const missing = () => consulError(404, `Session id '${id}' not found`);
   const { call } = request;
   call.readAt(undefined, (machine) => {
-    const version = current(machine, sessionKey(id));
+    const version = currentVersion(machine, sessionKey(id));
     if (!version) throw missing();
     const session = parseSession(version);
     requireUse(call, session);
@@ -165,7 +165,7 @@ function onDestroy(request: ConsulRequest): void {
   const id = idIn(request);
   const { call } = request;
   call.readAt(undefined, (machine) => {
-    const version = current(machine, sessionKey(id));
+    const version = currentVersion(machine, sessionKey(id));
     if (!version) return request.reply(true);
     transact(
       call,

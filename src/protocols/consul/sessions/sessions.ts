@@ -8,7 +8,7 @@ import { randomUUID } from 'node:crypto';
 import { type Key, type LeaseId, NO_LEASE, type Principal, UNKNOWN_CALLER } from '../../../base/ids.js';
 import { since } from '../../../base/levels.js';
 import { prefixRange } from '../../../base/ranges.js';
-import { current } from '../../../core/machine/kv/range-query.js';
+import { currentVersion } from '../../../core/machine/kv/range-query.js';
 import type { StateMachine } from '../../../core/machine/state-machine.js';
 import { maxDurationMs } from '../../../core/model/agent-record-reader.js';
 import { delayRoot, lockRoot, sessionRoot } from '../../../core/model/consul-keys.js';
@@ -194,7 +194,7 @@ function dependentSessions(txn: RecordTxn, node: string): readonly SessionRecord
   const indexed = txn.list(range).map(({ key }) => key.slice(range.key.length));
   return [...indexed, ...unindexedSessions(machine).flatMap((each) => (each.node === node ? [each.id] : []))].flatMap(
     (id) => {
-      const version = current(machine, sessionKey(id));
+      const version = currentVersion(machine, sessionKey(id));
       return version ? [parseSession(version)] : [];
     },
   );
@@ -211,7 +211,7 @@ function unindexedSessions(machine: StateMachine): readonly SessionRecord[] {
     unindexed.get(machine) ??
     storedSessions(machine).filter(
       (session) =>
-        dependsOnChecks(session) && !current(machine, `${dependentsOn(session.node).key}${session.id}` as Key),
+        dependsOnChecks(session) && !currentVersion(machine, `${dependentsOn(session.node).key}${session.id}` as Key),
     );
   if (machine.level >= since.registryTxn) unindexed.set(machine, found);
   return found;

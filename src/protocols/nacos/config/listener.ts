@@ -2,8 +2,8 @@ import type { DocumentName } from '../../../core/model/config-keys.js';
 import type { Consumer, ConsumerInstance } from '../../../core/model/consumer.js';
 import { need } from '../../../core/model/grant.js';
 import type { Permissions } from '../../../core/model/permissions.js';
-import { Reports } from '../../../replica/watch/reports.js';
-import type { Documents, WatchPosition } from '../../../replica/watch/subscriptions.js';
+import { WatchReports } from '../../../replica/watch/reports.js';
+import type { WatchedDocuments, WatchPosition } from '../../../replica/watch/subscriptions.js';
 import type { Caller } from '../../../server/call/caller.js';
 import type { Waiter } from '../../../server/call/wake-queue.js';
 import type { NacosConnection } from '../connection.js';
@@ -32,7 +32,7 @@ export class Listener implements Waiter, WatchPosition {
   lastChange = 0;
   /** False if the client has only queried a canary version, and gets no pushes. */
   isListening = false;
-  private reports = new Reports();
+  private reports = new WatchReports();
   private heldMd5 = '';
   private heldVersion = 0;
   /** The served MD5 when the client was last told to query. */
@@ -141,7 +141,7 @@ export class Listener implements Waiter, WatchPosition {
   private enterList(): (keepAt?: number) => void {
     const { context, connection } = this.host;
     const { tenant, group, dataId } = this.name;
-    this.reports = new Reports();
+    this.reports = new WatchReports();
     return context.calls.replica.subscribers.all.add({
       subject: subjectOf(this.document, this.host, this.reports),
       name: `nacos:${connection.id}:${tenant}/${group}/${dataId}`,
@@ -163,7 +163,7 @@ export class Listener implements Waiter, WatchPosition {
 }
 
 /** The subject may be retained after the connection has ended, so it must not refer to the listener. */
-function subjectOf({ namespace, key }: DocumentName, host: ListenerHost, reports: Reports): Documents {
+function subjectOf({ namespace, key }: DocumentName, host: ListenerHost, reports: WatchReports): WatchedDocuments {
   const { consumer, instances } = host;
   return {
     kind: 'documents',

@@ -3,7 +3,7 @@ import * as z from 'zod';
 import { QuorateError } from '../../../base/errors.js';
 import type { Key, Revision } from '../../../base/ids.js';
 import { prefixRange } from '../../../base/ranges.js';
-import type { Change } from '../../../core/machine/types.js';
+import type { KeyChange } from '../../../core/machine/types.js';
 import type { Watcher, WatchSink } from '../../../replica/watch/types.js';
 import type { NacosConnection } from '../connection.js';
 import type { Context } from '../context.js';
@@ -44,7 +44,7 @@ export class FuzzyWatches implements WatchSink {
     this.rpc = rpc(types, WatchRequest, (request, call) => this.onRequest(request, call));
   }
 
-  onChanges(_revision: Revision, changes: readonly Change[]): boolean {
+  onChanges(_revision: Revision, changes: readonly KeyChange[]): boolean {
     for (const { current } of changes) {
       const [namespace = '', stored = ''] = this.kind.nameIn(current.key) ?? [];
       if (this.byNamespace.has(namespace))

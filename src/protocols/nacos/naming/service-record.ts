@@ -2,7 +2,7 @@
 import * as z from 'zod';
 import type { Key } from '../../../base/ids.js';
 import { parseObject } from '../../../base/json/json-object.js';
-import { current } from '../../../core/machine/kv/range-query.js';
+import { currentVersion } from '../../../core/machine/kv/range-query.js';
 import type { StateMachine } from '../../../core/machine/state-machine.js';
 import type { KeyVersion } from '../../../core/model/key-version.js';
 import { NACOS_SERVICE_ROOT } from '../../../core/model/registry-keys.js';
@@ -30,5 +30,5 @@ export function serviceRecordOf(version: KeyVersion | undefined): ServiceRecord 
 }
 
 export function findServiceRecord(machine: StateMachine, name: ServiceName): ServiceRecord | undefined {
-  return serviceRecordOf(current(machine, serviceKey(name)));
+  return serviceRecordOf(currentVersion(machine, serviceKey(name)));
 }

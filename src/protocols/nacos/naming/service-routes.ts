@@ -2,7 +2,7 @@
 import { since } from '../../../base/levels.js';
 import { wallNow } from '../../../base/wall-clock.js';
 import { asError } from '../../../core/machine/failure.js';
-import { heldBy } from '../../../core/machine/gate.js';
+import { freezeError } from '../../../core/machine/gate.js';
 import { need } from '../../../core/model/grant.js';
 import { shown } from '../../../core/model/validate.js';
 import type { RecordTxn } from '../../../server/call/record-txn.js';
@@ -123,7 +123,7 @@ function requireManage(call: HttpCall, { namespace, service }: ServiceRef): void
   call.require(need.service('manage', namespace, service));
   // From this level on, the state machine checks the freeze when it applies the txn.
   if (call.machine.level >= since.fullTimeline) return;
-  const frozen = heldBy({ rules: call.machine.rules, wallMs: wallNow() }, [{ namespace }]);
+  const frozen = freezeError({ rules: call.machine.rules, wallMs: wallNow() }, [{ namespace }]);
   if (frozen) throw asError(frozen);
 }
 

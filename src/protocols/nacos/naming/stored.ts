@@ -2,7 +2,7 @@
 import * as z from 'zod';
 import type { Key, LeaseId } from '../../../base/ids.js';
 import { limits } from '../../../base/limits.js';
-import { current } from '../../../core/machine/kv/range-query.js';
+import { currentVersion } from '../../../core/machine/kv/range-query.js';
 import type { StateMachine } from '../../../core/machine/state-machine.js';
 import { healthCheckFromJson } from '../../../core/model/health-check.js';
 import { instanceJson } from '../../../core/model/instance.js';
@@ -65,7 +65,7 @@ export function entryOf(version: KeyVersion): Entry {
 }
 
 export function findEntry(machine: StateMachine, key: Key): Entry | undefined {
-  const version = current(machine, key);
+  const version = currentVersion(machine, key);
   return version && entryOf(version);
 }
 

@@ -16,7 +16,7 @@ import {
   checkNotNegative,
   checkSubscriber,
 } from '../../../core/model/validate.js';
-import type { Exit } from '../../../replica/watch/reports.js';
+import type { ProcessExit } from '../../../replica/watch/reports.js';
 import type { Access, Member } from '../../../server/call/access.js';
 import type { Call } from '../../../server/call/call.js';
 import { headerOf } from '../../../server/call/header.js';
@@ -36,7 +36,7 @@ import type {
 } from '../../../wire/proto/gen/quorate.js';
 
 const anyConfigRead = need.some({ kind: 'config', verb: 'read', ...allNames });
-const exitCauses: Partial<Record<number, Exit['cause']>> = {
+const exitCauses: Partial<Record<number, ProcessExit['cause']>> = {
   [ExitCause.EXIT_ORDERLY]: 'orderly',
   [ExitCause.EXIT_CRASH]: 'crash',
   [ExitCause.EXIT_UNKNOWN]: 'unknown',

@@ -6,7 +6,7 @@ import { since } from '../../../base/levels.js';
 import { limits } from '../../../base/limits.js';
 import { schemaNotFound } from '../../../core/machine/commands/put-schema.js';
 import { asError } from '../../../core/machine/failure.js';
-import { current } from '../../../core/machine/kv/range-query.js';
+import { currentVersion } from '../../../core/machine/kv/range-query.js';
 import { checkPattern, coveredBy, type SchemaName, schemaKey } from '../../../core/model/config-schema.js';
 import { need } from '../../../core/model/grant.js';
 import { requiredPermissions, withKeptTypes } from '../../../core/model/publication.js';
@@ -51,7 +51,7 @@ export function onGetSchema(request: wire.GetSchemaRequest, call: UnaryCall<wire
   checkName(request);
   call.require(need.some(coveredBy('read', request)));
   call.read(request.read, (machine) => {
-    const found = current(machine, schemaKey(namespace, pattern));
+    const found = currentVersion(machine, schemaKey(namespace, pattern));
     if (!found) throw asError(schemaNotFound(request));
     const schema = { namespace, pattern, text: asBuffer(found.value).toString(), revision: found.modRevision };
     call.reply({ header: headerOf(call.replica, machine.revision), schema });

@@ -4,7 +4,7 @@ import type { Key, Revision } from '../../../base/ids.js';
 import { limits } from '../../../base/limits.js';
 import { prefixRange } from '../../../base/ranges.js';
 import type { StateMachine } from '../../../core/machine/state-machine.js';
-import type { Change } from '../../../core/machine/types.js';
+import type { KeyChange } from '../../../core/machine/types.js';
 import {
   type ConfigVersion,
   configKey,
@@ -17,8 +17,8 @@ import { need } from '../../../core/model/grant.js';
 import type { KeyVersion } from '../../../core/model/key-version.js';
 import { releasePrefix } from '../../../core/model/releases/release.js';
 import { checkRevision, checkSubscriber } from '../../../core/model/validate.js';
-import { Reports } from '../../../replica/watch/reports.js';
-import type { Documents } from '../../../replica/watch/subscriptions.js';
+import { WatchReports } from '../../../replica/watch/reports.js';
+import type { WatchedDocuments } from '../../../replica/watch/subscriptions.js';
 import type { KeyRange } from '../../../replica/watch/types.js';
 import type { Running } from '../../../server/call/message-stream.js';
 import type { StreamingCall } from '../../../server/call/streaming-call.js';
@@ -56,11 +56,18 @@ export function watchConfig(request: WatchConfigRequest, call: StreamingCall): R
   const after = afterRevision === undefined ? undefined : checkRevision(afterRevision, 'after_revision');
   if (request.reports) checkSubscriber(subscriber);
   call.require(...selection.needs);
-  const reports = request.reports ? new Reports(after) : undefined;
+  const reports = request.reports ? new WatchReports(after) : undefined;
   const covered = consumer?.labels[bakeOnlyLabel];
   // A release shows the names and the health of these services.
   const standsFor = covered && call.permissions.allows(need.services('read', covered)) ? covered : undefined;
-  const subject: Documents = { kind: 'documents', namespace, ...subjectOf(selection), consumer, reports, standsFor };
+  const subject: WatchedDocuments = {
+    kind: 'documents',
+    namespace,
+    ...subjectOf(selection),
+    consumer,
+    reports,
+    standsFor,
+  };
   const watch = new WatchStream(call, new ConfigView(call, subject, selection), request.progressMs);
   return subscribe(call, subscriber, subject, watch, after);
 }
@@ -75,7 +82,7 @@ class ConfigView implements WatchView<ConfigVersion, DocumentIn[]> {
 
   constructor(
     private readonly call: StreamingCall,
-    private readonly subject: Documents,
+    private readonly subject: WatchedDocuments,
     { name, documents, history }: ConfigSelection,
   ) {
     this.selection = subject.reports ? `${name} with pace${subject.consumer ? ' of a consumer' : ''}` : name;
@@ -92,7 +99,7 @@ class ConfigView implements WatchView<ConfigVersion, DocumentIn[]> {
     return canResume(this.call.machine, this.subject, after);
   }
 
-  translate(revision: Revision, changes: readonly Change[]): readonly Change[] | undefined {
+  translate(revision: Revision, changes: readonly KeyChange[]): readonly KeyChange[] | undefined {
     return withReleaseChanges(this.call.machine, this.subject, revision, changes);
   }
 
@@ -213,6 +220,6 @@ class DocumentReader implements StateReader<ConfigVersion> {
 }
 
 /** The subject outlives its watch, so its functions must not capture the call. */
-function subjectOf({ name, selects }: ConfigSelection): Pick<Documents, 'selects' | 'selection'> {
+function subjectOf({ name, selects }: ConfigSelection): Pick<WatchedDocuments, 'selects' | 'selection'> {
   return { selects, selection: () => name };
 }

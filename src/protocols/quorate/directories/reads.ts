@@ -3,7 +3,7 @@ import type { Key } from '../../../base/ids.js';
 import { since } from '../../../base/levels.js';
 import { limits } from '../../../base/limits.js';
 import { ABOVE_ALL_KEYS } from '../../../base/ranges.js';
-import { current } from '../../../core/machine/kv/range-query.js';
+import { currentVersion } from '../../../core/machine/kv/range-query.js';
 import type { StateMachine } from '../../../core/machine/state-machine.js';
 import { SCHEMA_ROOT } from '../../../core/model/config-schema.js';
 import { need } from '../../../core/model/grant.js';
@@ -14,7 +14,7 @@ import {
   parseDirectoryRecord,
   parseOwnerKey,
   permissionFor,
-  type Resource,
+  type ResourceRef,
 } from '../../../core/model/ownership.js';
 import { SERVICE_ROOT } from '../../../core/model/registry-keys.js';
 import { checkDirectoryName } from '../../../core/model/validate.js';
@@ -36,15 +36,16 @@ export function onGetDirectory(
   checkDirectoryName(name);
   call.require(need.status);
   const read = (machine: StateMachine) => {
-    const record = current(machine, (DIRECTORY_ROOT + name) as Key);
+    const record = currentVersion(machine, (DIRECTORY_ROOT + name) as Key);
     const { settledRevision, prunedIn: _prunedIn, ...applied } = parseDirectoryRecord(record?.value);
     const commit = applied.hash === '' ? undefined : applied;
-    const locked = current(machine, (DIRECTORY_LOCK_ROOT + name) as Key) !== undefined;
+    const locked = currentVersion(machine, (DIRECTORY_LOCK_ROOT + name) as Key) !== undefined;
     let hidden = 0;
     const visible = (key: Key) => {
       const resource = parseOwnerKey(key);
       if (resource && mayRead(call, resource)) {
-        const value = resource.kind !== 'document' && resource.directory === name && current(call.machine, key)?.value;
+        const value =
+          resource.kind !== 'document' && resource.directory === name && currentVersion(call.machine, key)?.value;
         return value ? { ...resource, digest: Buffer.from(value).toString() } : resource;
       }
       if (resource?.directory === name) hidden++;
@@ -69,7 +70,7 @@ export function onListConfigured(
   call.readAt(undefined, () => readPage(call, configuredKeys, pageToken, visible, (page) => call.reply(page)));
 }
 
-function mayRead({ permissions }: Access, resource: Resource): boolean {
+function mayRead({ permissions }: Access, resource: ResourceRef): boolean {
   return permissions.allows(permissionFor('read', resource));
 }
 
@@ -78,11 +79,11 @@ function readPage<Res extends object>(
   call: UnaryCall<Res>,
   keys: RangeSet,
   pageToken: string,
-  resourceOf: (key: Key) => Resource | undefined,
+  resourceOf: (key: Key) => ResourceRef | undefined,
   done: (page: wire.ListConfiguredResponseIn) => void,
 ): void {
   const after = Buffer.from(pageToken, 'base64url').toString('latin1');
-  const resources: Resource[] = [];
+  const resources: ResourceRef[] = [];
   let last = '';
   const visit = (key: Key): boolean => {
     const resource = resourceOf(key);

@@ -6,7 +6,7 @@
 import type { Key, Revision } from '../../../base/ids.js';
 import { limits } from '../../../base/limits.js';
 import { prefixRange } from '../../../base/ranges.js';
-import type { Change } from '../../../core/machine/types.js';
+import type { KeyChange } from '../../../core/machine/types.js';
 import { CONFIG_ROOT } from '../../../core/model/config-keys.js';
 import { SCHEMA_ROOT } from '../../../core/model/config-schema.js';
 import { NAMESPACE_ROOT } from '../../../core/model/namespace-settings.js';
@@ -49,7 +49,7 @@ class ChangedNames<Name> implements WatchSink {
     return names;
   }
 
-  onChanges(revision: Revision, changes: readonly Change[]): boolean {
+  onChanges(revision: Revision, changes: readonly KeyChange[]): boolean {
     this.since ??= revision;
     for (const { current, previous } of changes) {
       const isRecorded = previous !== undefined && previous.revision >= this.since;

@@ -2,7 +2,7 @@
 
 import { StepMeter, type Steps } from '../../../base/async/steps.js';
 import { withoutBrackets } from '../../../base/settings/address.js';
-import { current } from '../../../core/machine/kv/range-query.js';
+import { currentVersion } from '../../../core/machine/kv/range-query.js';
 import { lostSince, type NodeRecord, nodeRecordOf, nodeRoot } from '../../../core/model/agent-record.js';
 import { need } from '../../../core/model/grant.js';
 import type { Call } from '../../../server/call/call.js';
@@ -79,7 +79,7 @@ function readNodes<Res>(call: Call<Res>, done: (nodes: NodeRecord[]) => void): v
     call,
     keysBelow(nodeRoot),
     (key, machine) => {
-      const version = current(machine, key);
+      const version = currentVersion(machine, key);
       if (version) nodes.push(nodeRecordOf(version));
       return true;
     },

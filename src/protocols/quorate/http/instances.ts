@@ -1,5 +1,5 @@
 import type { LeaseId } from '../../../base/ids.js';
-import { current, previous } from '../../../core/machine/kv/range-query.js';
+import { currentVersion, previousVersion } from '../../../core/machine/kv/range-query.js';
 import type { StateMachine } from '../../../core/machine/state-machine.js';
 import { statusName, statusOfName } from '../../../core/model/instance-status.js';
 import type { KeyVersion } from '../../../core/model/key-version.js';
@@ -144,7 +144,8 @@ function replyWithDetails(
 }
 
 function readHistory(call: InTurns, newest: KeyVersion, done: (history: InstanceEvent[]) => void): void {
-  const before = ({ key, modRevision }: KeyVersion, machine: StateMachine) => previous(machine, key, modRevision);
+  const before = ({ key, modRevision }: KeyVersion, machine: StateMachine) =>
+    previousVersion(machine, key, modRevision);
   readBack(call, newest, maxEvents, before, (versions) => {
     const events = versions.map(readRow).map(lastEventOf);
     // Drop consecutive duplicate events. A write that changes only a field without a timestamp, such as the lease,
@@ -168,7 +169,7 @@ function drainOf(machine: StateMachine, name: InstanceName & { lease?: string },
 }
 
 function storedOf(machine: StateMachine, { namespace, service, id }: InstanceName): KeyVersion | undefined {
-  return current(machine, instanceKey(namespace, service, id));
+  return currentVersion(machine, instanceKey(namespace, service, id));
 }
 
 /** A request with a lease comes from the instance itself. Any other is an operator's override. */

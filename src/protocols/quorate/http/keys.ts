@@ -1,7 +1,7 @@
 import { RangeSet } from '../../../base/collections/range-set.js';
 import { type Key, keyBytes, keyOf } from '../../../base/ids.js';
 import { ABOVE_ALL_KEYS, RESERVED_BOUND, RESERVED_ROOT } from '../../../base/ranges.js';
-import { current, previous } from '../../../core/machine/kv/range-query.js';
+import { currentVersion, previousVersion } from '../../../core/machine/kv/range-query.js';
 import { isReserved } from '../../../core/machine/kv/reserved.js';
 import type { StateMachine } from '../../../core/machine/state-machine.js';
 import { publicValue } from '../../../core/model/check-secrets.js';
@@ -75,7 +75,7 @@ function onList(input: Input<'GET /keys'>, call: UnaryCall<Output<'GET /keys'>>)
   call.require(need.status);
   const page = new KeyPage(input, prefix);
   const read = (key: Key, machine: StateMachine): KeyValue | undefined => {
-    const version = current(machine, key);
+    const version = currentVersion(machine, key);
     return version && keyValueOf(machine, version, listedBytes);
   };
   call.read(readOf(input), ({ revision }) =>
@@ -93,12 +93,12 @@ function onList(input: Input<'GET /keys'>, call: UnaryCall<Output<'GET /keys'>>)
 function replyWithDetails(call: Call<KeyDetails>, machine: StateMachine, key: Key, writers: KeyWriters): void {
   const { revision } = machine;
   const compactedRevision = machine.compactedIn(key);
-  const stored = current(machine, key);
+  const stored = currentVersion(machine, key);
   if (!stored) throw keyNotFound(machine, key);
   const newest = keyValueOf(machine, stored, publicValue(stored).length);
   const facts = { ...accessTo(call, key), consul: consulFieldsOf(machine, stored) };
   const before = (later: KeyValue, now: StateMachine): KeyValue | undefined => {
-    const version = previous(now, key, later.revision);
+    const version = previousVersion(now, key, later.revision);
     return version && keyValueOf(now, version, earlierBytes);
   };
   readBack(call, newest, 1 + maxEarlierVersions, before, (all) => {
@@ -126,7 +126,7 @@ function accessTo({ machine, permissions }: Call<KeyDetails>, key: Key): Pick<Ke
 
 function consulFieldsOf(machine: StateMachine, stored: KeyVersion): KeyDetails['consul'] {
   const [item, lock] = [itemRoot, lockRoot].map((root) =>
-    companionOf(stored, current(machine, (root + stored.key) as Key)),
+    companionOf(stored, currentVersion(machine, (root + stored.key) as Key)),
   );
   return item && { flags: parseItemRecord(item).flags, locked: lock !== undefined };
 }

@@ -1,5 +1,5 @@
 import { trafficPlan } from '../../../base/registry/traffic.js';
-import { current } from '../../../core/machine/kv/range-query.js';
+import { currentVersion } from '../../../core/machine/kv/range-query.js';
 import type { StateMachine } from '../../../core/machine/state-machine.js';
 import { need } from '../../../core/model/grant.js';
 import type { Permissions } from '../../../core/model/permissions.js';
@@ -43,7 +43,7 @@ export function visibleServices({ services }: ServiceIndex, permissions: Permiss
 export function describerOf(service: IndexedService) {
   const selection = new TrafficSelection(service);
   return (row: InstanceRow, machine: StateMachine): Instance | undefined => {
-    const stored = current(machine, instanceKey(row.namespace, row.service, row.id));
+    const stored = currentVersion(machine, instanceKey(row.namespace, row.service, row.id));
     if (!stored) return undefined;
     const { metadata } = readInstance(stored);
     return { ...ownFieldsOf(row), metadata, origin: row.origin ?? undefined, ...selection.of(row) };

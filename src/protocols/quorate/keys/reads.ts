@@ -4,7 +4,7 @@ import type { Interval } from '../../../base/collections/range-set.js';
 import { type Key, keyBytes, keyOf, revision as revisionOf } from '../../../base/ids.js';
 import { limits } from '../../../base/limits.js';
 import { prefixEnd, upperBound } from '../../../base/ranges.js';
-import { current, rangeQuery } from '../../../core/machine/kv/range-query.js';
+import { currentVersion, rangeQuery } from '../../../core/machine/kv/range-query.js';
 import { isReserved } from '../../../core/machine/kv/reserved.js';
 import type { StateMachine } from '../../../core/machine/state-machine.js';
 import { namesBelow, need } from '../../../core/model/grant.js';
@@ -27,7 +27,7 @@ export function onGetKey(request: GetKeyRequest, call: UnaryCall<GetKeyResponseI
   const key = checkKey(request.key);
   call.require(need.keys('read', key));
   call.read(request.read, (machine) => {
-    const stored = current(machine, key);
+    const stored = currentVersion(machine, key);
     if (!stored) throw keyNotFound(machine, key);
     call.reply({ header: headerOf(call.replica, machine.revision), key: rawKeyOf(stored) });
   });

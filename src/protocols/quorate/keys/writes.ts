@@ -5,7 +5,7 @@ import { QuorateError } from '../../../base/errors.js';
 import { type Key, NO_LEASE } from '../../../base/ids.js';
 import { limits } from '../../../base/limits.js';
 import { prefixEnd, TO_THE_END } from '../../../base/ranges.js';
-import { current } from '../../../core/machine/kv/range-query.js';
+import { currentVersion } from '../../../core/machine/kv/range-query.js';
 import { isReserved } from '../../../core/machine/kv/reserved.js';
 import type { StateMachine } from '../../../core/machine/state-machine.js';
 import type { Compare, Operation, TxnCommand, TxnResult } from '../../../core/machine/types.js';
@@ -79,7 +79,7 @@ export function onDeleteKeys(request: DeleteKeysRequest, call: DeleteCall): void
     const compares = [exists(key), ...(expected === undefined ? [] : [writtenAt(key, expected)])];
     commit(call, { compares, success: deletesOf({ key }) }, request.requestId, ({ succeeded }, header) => {
       if (succeeded) call.reply({ header, deleted: 1 });
-      else if (expected !== undefined && current(call.machine, key)) throw mismatch(call.machine, key, expected);
+      else if (expected !== undefined && currentVersion(call.machine, key)) throw mismatch(call.machine, key, expected);
       else throw keyNotFound(call.machine, key);
     });
   }
@@ -183,7 +183,7 @@ function writtenAt(key: Key, revision: number): Compare {
 }
 
 function mismatch(machine: StateMachine, key: Key, expected: number): QuorateError {
-  const actual = current(machine, key)?.modRevision ?? 0;
+  const actual = currentVersion(machine, key)?.modRevision ?? 0;
   const state = actual === 0 ? 'does not exist' : `was last written at revision ${actual}`;
   const wanted = expected === 0 ? 'no such key' : `revision ${expected}`;
   return new QuorateError('REVISION_MISMATCH', `key ${shownKey(key)} ${state}, but the request expected ${wanted}`, {

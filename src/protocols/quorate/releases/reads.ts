@@ -8,7 +8,7 @@ import type { GroupSample, Sample } from '../../../core/model/analysis-history.j
 import { need } from '../../../core/model/grant.js';
 import { displayText } from '../../../core/model/messages/display.js';
 import { quoteOf, withoutQuote } from '../../../core/model/messages/message.js';
-import type { AnalysisResult, Counts } from '../../../core/model/releases/analysis.js';
+import type { AnalysisResult, ConsumerCounts } from '../../../core/model/releases/analysis.js';
 import {
   currentStep,
   isOpen,
@@ -150,7 +150,7 @@ function groupMessage([consumers, failing, errors, outcomes]: GroupSample): Grou
   return { consumers, failing, errorRate, refusedRate, hungRate, p50Ms, p90Ms };
 }
 
-function baselineCounts({ chosen, rest, baseline }: AnalysisResult): Counts | undefined {
+function baselineCounts({ chosen, rest, baseline }: AnalysisResult): ConsumerCounts | undefined {
   if (!baseline || rest.consumers > 0) return undefined;
   const { chosenFailing: failing, calls, errors } = baseline;
   return { consumers: chosen.consumers, failing, unchecked: 0, refused: 0, calls, errors };

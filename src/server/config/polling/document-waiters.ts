@@ -1,7 +1,7 @@
 /** Wakes long polls when their own documents change. All waiters share one watch, which exists only while some wait. */
 import type { Key, Revision } from '../../../base/ids.js';
 import { prefixRange } from '../../../base/ranges.js';
-import type { Change } from '../../../core/machine/types.js';
+import type { KeyChange } from '../../../core/machine/types.js';
 import { type DocumentName, fullName, HISTORY_ROOT, parseHistoryKey } from '../../../core/model/config-keys.js';
 import { parseRelease, RELEASE_ROOT } from '../../../core/model/releases/release.js';
 import type { Replica } from '../../../replica/types.js';
@@ -47,7 +47,7 @@ export class DocumentWaiters implements WatchSink {
     if (this.names.has(waiter)) this.due.add(waiter);
   }
 
-  onChanges(_revision: Revision, changes: readonly Change[]): boolean {
+  onChanges(_revision: Revision, changes: readonly KeyChange[]): boolean {
     for (const name of new Set(changes.flatMap(documentsOf).map(foldedName)))
       for (const waiter of this.byName.get(name) ?? []) this.wake(waiter);
     return true;
@@ -68,7 +68,7 @@ function foldedName(name: DocumentName): string {
   return fullName(name).toLowerCase();
 }
 
-function documentsOf({ current }: Change): DocumentName[] {
+function documentsOf({ current }: KeyChange): DocumentName[] {
   const name = parseHistoryKey(current.key);
   if (name) return [name];
   if (current.deleted || !current.key.startsWith(RELEASE_ROOT)) return [];

@@ -4,7 +4,7 @@ import { newEntryState } from '../../../../src/core/machine/entry-state.js';
 import { Journal } from '../../../../src/core/machine/kv/journal.js';
 import { KeyEntry } from '../../../../src/core/machine/kv/key-index.js';
 import { KeySpace } from '../../../../src/core/machine/kv/key-space.js';
-import { owned, ValueCache } from '../../../../src/core/machine/kv/values.js';
+import { retainableValue, ValueCache } from '../../../../src/core/machine/kv/values.js';
 import { LeaseTable } from '../../../../src/core/machine/leases/leases.js';
 import { ServiceTable } from '../../../../src/core/machine/registry/services.js';
 import type { KeyVersion } from '../../../../src/core/model/key-version.js';
@@ -102,10 +102,10 @@ test('does not cache a value larger than the budget', () => {
 
 test('small values are copied out of large buffers, large ones are not copied', () => {
   const buffer = new Uint8Array(10_000);
-  expect(owned(buffer.subarray(0, 1_000)).buffer.byteLength).toBe(1_000);
-  expect(owned(buffer.subarray(0, 100)).buffer.byteLength).toBeLessThanOrEqual(2_048);
-  expect(owned(buffer.subarray(0, 6_000)).buffer).toBe(buffer.buffer);
-  expect(owned(buffer.subarray(0, 0)).buffer.byteLength).toBe(0);
+  expect(retainableValue(buffer.subarray(0, 1_000)).buffer.byteLength).toBe(1_000);
+  expect(retainableValue(buffer.subarray(0, 100)).buffer.byteLength).toBeLessThanOrEqual(2_048);
+  expect(retainableValue(buffer.subarray(0, 6_000)).buffer).toBe(buffer.buffer);
+  expect(retainableValue(buffer.subarray(0, 0)).buffer.byteLength).toBe(0);
 });
 
 test('caches a value after reading it from storage', () => {
@@ -157,7 +157,7 @@ test('small values that share a buffer do not corrupt each other', () => {
   for (let n = 0; n < 1_000; n++) {
     const length = (n * 37) % 600;
     source.fill(n % 251, 0, length);
-    kept.push({ value: owned(source.subarray(0, length)), bytes: Buffer.alloc(length, n % 251) });
+    kept.push({ value: retainableValue(source.subarray(0, length)), bytes: Buffer.alloc(length, n % 251) });
   }
   source.fill(255);
   for (const { value, bytes } of kept) expect(Buffer.compare(value, bytes)).toBe(0);

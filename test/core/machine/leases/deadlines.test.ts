@@ -1,12 +1,16 @@
 import { expect, test } from 'vitest';
 import { clusterTime } from '../../../../src/base/ids.js';
 import { seededRandom } from '../../../../src/base/random.js';
-import { DeadlineHeap, type Timed } from '../../../../src/core/machine/leases/deadlines.js';
+import { DeadlineHeap, type HasDeadline } from '../../../../src/core/machine/leases/deadlines.js';
 import { leaseId } from '../builders.js';
 
-const timed = (id: string, deadline: number): Timed => ({ id: leaseId(id), deadline: clusterTime(deadline), slot: 0 });
+const timed = (id: string, deadline: number): HasDeadline => ({
+  id: leaseId(id),
+  deadline: clusterTime(deadline),
+  slot: 0,
+});
 
-function drained(heap: DeadlineHeap<Timed>): string[] {
+function drained(heap: DeadlineHeap<HasDeadline>): string[] {
   const order: string[] = [];
   for (let first = heap.first; first !== undefined; first = heap.first) {
     order.push(`${first.deadline} ${first.id}`);
@@ -20,15 +24,15 @@ test.each([
   ['d', 'c', 'b', 'a'],
   ['c', 'a', 'd', 'b'],
 ])('breaks ties by ID regardless of insertion order: %s %s %s %s', (...ids) => {
-  const heap = new DeadlineHeap<Timed>();
+  const heap = new DeadlineHeap<HasDeadline>();
   for (const id of ids) heap.add(timed(id, 5));
   expect(drained(heap)).toEqual(['5 a', '5 b', '5 c', '5 d']);
 });
 
 test('matches a sorted list after random adds, moves and removals', () => {
   const random = seededRandom(3);
-  const heap = new DeadlineHeap<Timed>();
-  const model = new Set<Timed>();
+  const heap = new DeadlineHeap<HasDeadline>();
+  const model = new Set<HasDeadline>();
   for (let i = 0; i < 2_000; i++) {
     const all = [...model];
     const one = all[Math.floor(random() * all.length)];

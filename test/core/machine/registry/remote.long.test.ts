@@ -5,7 +5,7 @@ import { MEMBER } from '../../../../src/base/ids.js';
 import { since } from '../../../../src/base/levels.js';
 import { seededRandom } from '../../../../src/base/random.js';
 import type { Command } from '../../../../src/core/machine/commands/all.js';
-import { current } from '../../../../src/core/machine/kv/range-query.js';
+import { currentVersion } from '../../../../src/core/machine/kv/range-query.js';
 import type { EvacuationStep } from '../../../../src/core/model/evacuation.js';
 import { instanceKey } from '../../../../src/core/model/registry-keys.js';
 import type { QueuedEvent } from '../../../../src/core/model/webhook-event.js';
@@ -45,7 +45,7 @@ class Region extends Driver {
   }
 
   stored(id: string): { status: string; health: string; origin?: object } | undefined {
-    const version = current(this.machine, instanceKey('prod', 'web', id));
+    const version = currentVersion(this.machine, instanceKey('prod', 'web', id));
     return version && JSON.parse(Buffer.from(version.value).toString());
   }
 
@@ -187,7 +187,7 @@ it.each([1, 2, 3, 4, 5])('agrees with a model (seed %i)', (seed) => {
   const pick = <T>(items: readonly T[]) => present(items[Math.floor(random() * items.length)], 'there is a choice');
   const region = new Region();
   const ids = [...'abcdefg'];
-  const stored = () => ids.flatMap((id) => current(region.machine, instanceKey('prod', 'web', id)) ?? []);
+  const stored = () => ids.flatMap((id) => currentVersion(region.machine, instanceKey('prod', 'web', id)) ?? []);
   let isFailedOver = false;
   for (let step = 0; step < 150; step++) {
     const id = pick(ids);

@@ -4,7 +4,7 @@ import { clusterTime } from '../../../../src/base/ids.js';
 import { KNOWN_LEVEL } from '../../../../src/base/levels.js';
 import { limits } from '../../../../src/base/limits.js';
 import { LEASE_EXTENSION } from '../../../../src/core/machine/bounds.js';
-import { current } from '../../../../src/core/machine/kv/range-query.js';
+import { currentVersion } from '../../../../src/core/machine/kv/range-query.js';
 import { nodeKey } from '../../../../src/core/model/agent-record.js';
 import { instanceKey } from '../../../../src/core/model/registry-keys.js';
 import { planHolds, replacedAmong } from '../../../../src/protocols/consul/agent/host-holds.js';
@@ -62,7 +62,7 @@ class Fleet {
         driver.overload = undefined;
       driver.run(keepAlive(...this.renewing.values()));
       for (const id of [...most, 'x'])
-        if (!current(driver.machine, agentKey(id)) && !this.lostAtMs.has(id)) this.lostAtMs.set(id, this.now);
+        if (!currentVersion(driver.machine, agentKey(id)) && !this.lostAtMs.has(id)) this.lostAtMs.set(id, this.now);
     }
   }
 

@@ -1,7 +1,7 @@
 /** In-memory storage that holds the bytes which a member writes to LevelDB, and loads them with the same codec. */
 import { present } from '../../../../src/base/assert.js';
 import type { StateMachine } from '../../../../src/core/machine/state-machine.js';
-import type { Applied, VersionReader, VersionRef } from '../../../../src/core/machine/types.js';
+import type { ApplyResult, VersionReader, VersionRef } from '../../../../src/core/machine/types.js';
 import type { KeyVersion } from '../../../../src/core/model/key-version.js';
 import { BatchEncoder } from '../../../../src/storage/batch-encoder.js';
 import { EMPTY_CHAIN } from '../../../../src/storage/chain.js';
@@ -19,7 +19,7 @@ const state = stateKey(0).toString('latin1');
 const encoder = new BatchEncoder();
 
 /** Returns the entry's records, followed by the state record. */
-export function encode({ writes, meta }: Pick<Applied, 'writes' | 'meta'>): EncodedWrite[] {
+export function encode({ writes, meta }: Pick<ApplyResult, 'writes' | 'meta'>): EncodedWrite[] {
   const encoded: EncodedWrite[] = [];
   const add = (key: Buffer, value?: Buffer): void => {
     encoded.push({ key: key.toString('latin1'), value: value?.toString('latin1') });
@@ -35,7 +35,7 @@ export class EncodedStorage implements VersionReader {
   /** Key versions are immutable and make up most records, so each is decoded only once. */
   private readonly versions = new Map<string, KeyVersion>();
 
-  store(applied: Pick<Applied, 'writes' | 'meta'>): void {
+  store(applied: Pick<ApplyResult, 'writes' | 'meta'>): void {
     for (const [at, { key, value }] of encode(applied).entries()) {
       const kind = applied.writes[at]?.kind;
       if (kind === 'dropVersion' && !this.versions.delete(key)) throw new Error('a missing version was dropped');

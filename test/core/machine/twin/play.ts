@@ -2,7 +2,7 @@
 import { KNOWN_LEVEL, since } from '../../../../src/base/levels.js';
 import type { Batch } from '../../../../src/core/machine/batch.js';
 import type { StateMachine } from '../../../../src/core/machine/state-machine.js';
-import type { Applied, Result } from '../../../../src/core/machine/types.js';
+import type { ApplyResult, Result } from '../../../../src/core/machine/types.js';
 import { isSuspended } from '../../../../src/core/model/releases/release.js';
 import { authActions } from './admin-commands.js';
 import { generators, RandomLog } from './random-log.js';
@@ -45,7 +45,7 @@ export class Coverage {
       if (!this.reached.has(name) && holds(machine)) this.reached.add(name);
   }
 
-  after({ runs }: Batch, { outcomes }: Applied): void {
+  after({ runs }: Batch, { outcomes }: ApplyResult): void {
     const requests = runs.flatMap((run) => run.requests);
     // Duplicates have no outcome, so the others could not be matched with their requests.
     if (outcomes.length !== requests.length) return;

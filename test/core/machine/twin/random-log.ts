@@ -10,7 +10,7 @@ import {
 } from '../../../../src/base/ids.js';
 import { KNOWN_LEVEL, since } from '../../../../src/base/levels.js';
 import { seededRandom } from '../../../../src/base/random.js';
-import type { Batch, Request, Run } from '../../../../src/core/machine/batch.js';
+import type { Batch, CommandRequest, CommandRun } from '../../../../src/core/machine/batch.js';
 import { type Bounds, boundsAt } from '../../../../src/core/machine/bounds.js';
 import { type Command, levelOfCommand } from '../../../../src/core/machine/commands/all.js';
 import type { StateMachine } from '../../../../src/core/machine/state-machine.js';
@@ -56,7 +56,7 @@ export class RandomLog {
   /** Each generator occurs as often as its weight says. */
   private readonly drawn: readonly Generators[Kind][];
   private readonly setUp: Command[];
-  private readonly lastRuns = new Map<MemberId, Run>();
+  private readonly lastRuns = new Map<MemberId, CommandRun>();
   private clock = 1;
   /** How far the wall clock is ahead of cluster time, which stands still during an outage. */
   private offsetMs = WALL;
@@ -107,7 +107,7 @@ export class RandomLog {
   }
 
   /** Members sometimes restart, resend their last commands, or have lost some on the way. */
-  private runOf(member: MemberId): Run {
+  private runOf(member: MemberId): CommandRun {
     const s = this.scene;
     const { incarnation = 1, lastSequence = 0 } = s.machine.originState(member) ?? {};
     const requests = s.some(s.one(1, 1, 4), () => this.request()).flat();
@@ -120,7 +120,7 @@ export class RandomLog {
   }
 
   /** Returns no request if the command needs a higher level, because a member would not send it. */
-  private request(): Request[] {
+  private request(): CommandRequest[] {
     const s = this.scene;
     const { level } = s.machine;
     const command = (level >= since.users ? this.setUp.shift() : undefined) ?? s.pick(this.drawn).draw(s);

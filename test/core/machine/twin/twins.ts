@@ -7,7 +7,7 @@ import { since } from '../../../../src/base/levels.js';
 import type { Batch } from '../../../../src/core/machine/batch.js';
 import type { Bounds } from '../../../../src/core/machine/bounds.js';
 import { StateMachine } from '../../../../src/core/machine/state-machine.js';
-import type { Applied } from '../../../../src/core/machine/types.js';
+import type { ApplyResult } from '../../../../src/core/machine/types.js';
 import { ERA_RECORD, restoredEra } from '../../../../src/core/model/era.js';
 import { decodeCommand, encodeCommand } from '../../../../src/replica/codec/command-codec.js';
 import { checkEntry, checkTables } from '../../../support/machine-invariants.js';
@@ -18,14 +18,14 @@ import { copyKnownDivergences, ofEffects, ofMemory } from './exemptions.js';
 export class Twins {
   private readonly storage = new EncodedStorage();
   running: StateMachine;
-  private last: Applied | undefined;
+  private last: ApplyResult | undefined;
 
   constructor(private readonly bounds: Bounds) {
     this.running = this.load(9_000);
   }
 
   /** @throws if the twins differ, or if the entry breaks an invariant */
-  apply(batch: Batch): Applied {
+  apply(batch: Batch): ApplyResult {
     const { running } = this;
     let twin = this.load(0);
     copyKnownDivergences(running, twin);

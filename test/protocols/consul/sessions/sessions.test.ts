@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, describe, expect, it, test } from 'vitest';
 import type { Key } from '../../../../src/base/ids.js';
-import { current } from '../../../../src/core/machine/kv/range-query.js';
+import { currentVersion } from '../../../../src/core/machine/kv/range-query.js';
 import { companionRoots } from '../../../../src/core/model/consul-keys.js';
 import { ConsulApi } from '../consul-api.js';
 
@@ -123,7 +123,7 @@ describe('a lock', () => {
     expect(await item()).toMatchObject({ Flags: 7, LockIndex: 1 });
     await end(id);
     const { machine } = consul.api.replica;
-    expect(companionRoots.filter((root) => current(machine, `${root}lock` as Key))).toEqual([]);
+    expect(companionRoots.filter((root) => currentVersion(machine, `${root}lock` as Key))).toEqual([]);
   });
 
   it('is released when a check that its session depends on fails', async () => {

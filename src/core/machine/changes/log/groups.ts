@@ -4,7 +4,7 @@
  */
 import { HashChains, NONE } from '../../../../base/collections/hash-chains.js';
 
-export class Groups {
+export class LogGroups {
   private readonly chains: HashChains;
   // By group.
   private readonly weights: Int32Array;
@@ -91,8 +91,8 @@ export class Groups {
    * @param weights by new position
    * @returns the same groups in other rows, and the new row of each old one
    */
-  compacted(moved: Int32Array, weights: Int32Array, room: number): { groups: Groups; rows: Int32Array } {
-    const groups = new Groups(this.occupied + room, weights.length);
+  compacted(moved: Int32Array, weights: Int32Array, room: number): { groups: LogGroups; rows: Int32Array } {
+    const groups = new LogGroups(this.occupied + room, weights.length);
     const rows = new Int32Array(this.rows).fill(NONE);
     for (let from = 0; from < moved.length; from++) {
       const to = moved[from] ?? NONE;

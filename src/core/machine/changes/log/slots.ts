@@ -2,7 +2,7 @@
 import { NONE } from '../../../../base/collections/hash-chains.js';
 import { heapBytesOf, type LogItem, Packer, packedNamespace } from './packing.js';
 
-export class Slots<Item extends LogItem> {
+export class LogSlots<Item extends LogItem> {
   /** The number of items. */
   size = 0;
   /** The number of used positions, including those of removed items. */

@@ -6,7 +6,7 @@ import { since } from '../../../../base/levels.js';
 import { withoutBrackets } from '../../../../base/settings/address.js';
 import type { BasePath, PayloadFormat } from '../../../../base/settings/base-paths.js';
 import { sha256 } from '../../../model/digest.js';
-import { namesIn } from './paths.js';
+import { serviceAndIdOf } from './paths.js';
 
 /** Spring builds a java.net.URI from each address, and one that is invalid would fail the whole list. */
 const uriHost = /^[\w.:-]+$/;
@@ -35,7 +35,7 @@ export function digestOf({ address, port, ports, zone, version, metadata, regist
 }
 
 export function derivedData(path: Key, format: PayloadFormat, instance: JsonObject): Uint8Array {
-  const { service: name, id } = namesIn(path);
+  const { service: name, id } = serviceAndIdOf(path);
   const address = withoutBrackets(String(instance.address));
   const port = integerOf(instance.port) ?? 0;
   const metadata = metadataOf(instance);

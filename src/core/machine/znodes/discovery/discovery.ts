@@ -20,10 +20,10 @@ import type { Parts } from '../../parts.js';
 import { checkReplacementQuota, demandOf } from '../../quotas/demand.js';
 import { conditionOfJson } from '../../registry/instance-json.js';
 import { deleteLeased } from '../../registry/status-overrides.js';
-import type { Change } from '../../types.js';
+import type { KeyChange } from '../../types.js';
 import { digestOf, hasUriHost, payloadFormatOf } from './derived-data.js';
 import { DISCOVERY_KEY, derivedPath, type InstanceZnode, instanceZnodeOf, readBasePaths } from './paths.js';
-import { readRegistration, type Source, sourceOf } from './registration.js';
+import { readRegistration, sourceOf, type ZnodeSource } from './registration.js';
 import { advanceSweep, SWEEP_KEY, startSweep } from './sweep.js';
 import type { DiscoveryView, Registration } from './types.js';
 
@@ -82,7 +82,7 @@ export class Discovery implements DiscoveryView {
     return this.parts.znodes.records.links.pathsOf(instance).some((path) => this.linkOf(path)?.kind !== 'derived');
   }
 
-  readonly beforeCommit = (changes: readonly Change[]): void => {
+  readonly beforeCommit = (changes: readonly KeyChange[]): void => {
     if (this.isWriting) return;
     for (const { current } of changes) if (current.key === DISCOVERY_KEY) this.onPathsChanged(current);
     if (this.paths.length === 0 && this.parts.znodes.records.links.isEmpty) return;
@@ -230,7 +230,7 @@ export class Discovery implements DiscoveryView {
   }
 
   /** Returns true if the instance's znode still exists, describes it, and is under a base path. */
-  private isBacked(instance: Key, { path }: Source): boolean {
+  private isBacked(instance: Key, { path }: ZnodeSource): boolean {
     const isLive = this.parts.keys.index.get(path)?.live === true;
     return isLive && this.isRegistered(path, instance) && instanceZnodeOf(this.paths, path)?.instance === instance;
   }

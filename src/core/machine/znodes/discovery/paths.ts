@@ -68,11 +68,11 @@ function originalServiceName({ agent, nacos, zookeeper, protocolFields: copied }
   if (isObject(copied)) return copied.protocol === 'eureka' ? undefined : copied.serviceName;
   if (isObject(agent)) return agent.name;
   if (isObject(nacos)) return nacos.service;
-  return isObject(zookeeper) && typeof zookeeper.path === 'string' ? namesIn(zookeeper.path).service : undefined;
+  return isObject(zookeeper) && typeof zookeeper.path === 'string' ? serviceAndIdOf(zookeeper.path).service : undefined;
 }
 
 /** Returns the last two segments of a path as text. */
-export function namesIn(path: string): { readonly service: string; readonly id: string } {
+export function serviceAndIdOf(path: string): { readonly service: string; readonly id: string } {
   const [service = '', id = ''] = textOf(path).split('/').slice(-2);
   return { service, id };
 }

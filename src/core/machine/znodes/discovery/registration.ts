@@ -15,13 +15,13 @@ import { checkAddress, checkLabel, checkMetadata } from '../../../model/validate
 import type { InstanceZnode } from './paths.js';
 
 /** The `zookeeper` field in the stored JSON of an instance that a znode registered. */
-export interface Source {
+export interface ZnodeSource {
   readonly path: Key;
   /** True if the znode's data already tells its readers not to use the instance. */
   readonly isDisabled: boolean;
 }
 
-export function sourceOf({ zookeeper }: JsonObject): Source | undefined {
+export function sourceOf({ zookeeper }: JsonObject): ZnodeSource | undefined {
   if (!isObject(zookeeper) || typeof zookeeper.path !== 'string') return undefined;
   return { path: zookeeper.path as Key, isDisabled: zookeeper.isDisabled === true };
 }
@@ -57,7 +57,7 @@ export function readRegistration(znode: InstanceZnode, data: Uint8Array, atMs: n
     weight: 0,
     checks: [],
   };
-  const zookeeper: Source = { path, isDisabled: status !== 'UP' };
+  const zookeeper: ZnodeSource = { path, isDisabled: status !== 'UP' };
   return instanceJson(instance, atMs, { zookeeper });
 }
 

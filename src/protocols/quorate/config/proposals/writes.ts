@@ -7,7 +7,7 @@ import { proposalEnded, proposalNotFound } from '../../../../core/machine/config
 import { asError } from '../../../../core/machine/failure.js';
 import type { StateMachine } from '../../../../core/machine/state-machine.js';
 import { fullName } from '../../../../core/model/config-keys.js';
-import { isUnpublished, type Proposal, permissionsFor, type Terms } from '../../../../core/model/proposal.js';
+import { isUnpublished, type Proposal, type ProposalTerms, permissionsFor } from '../../../../core/model/proposal.js';
 import type { Publication } from '../../../../core/model/publication.js';
 import { NO_RANK } from '../../../../core/model/releases/release.js';
 import { isSecret } from '../../../../core/model/secret.js';
@@ -31,7 +31,7 @@ import { planRequested } from '../../releases/plan-request.js';
 import { checkProvenance, labelOf, publishRequestOf } from '../publish.js';
 import { type ProposalCall, proposalOf, replyWith } from './reads.js';
 
-export const noTerms: Terms = { atMs: 0, untilMs: 0, approvals: 0, override: '' };
+export const noTerms: ProposalTerms = { atMs: 0, untilMs: 0, approvals: 0, override: '' };
 
 export function onPropose(request: ProposeRequest, call: ProposalCall): void {
   checkProvenance(request);
@@ -95,7 +95,7 @@ export async function proposalCommand(
  * @param former the terms of the proposal being replaced
  * @throws QuorateError INVALID_FIELD
  */
-function termsOf(request: Omit<ProposeRequest, 'changes'>, nowMs: number, former = noTerms): Terms {
+function termsOf(request: Omit<ProposeRequest, 'changes'>, nowMs: number, former = noTerms): ProposalTerms {
   const { at, until, approvals, override, rollout } = request;
   checkRange(approvals, 'approvals', 1, limits.approvals);
   checkOverride(override);

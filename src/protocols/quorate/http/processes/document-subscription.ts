@@ -6,8 +6,8 @@ import type { Consumer } from '../../../../core/model/consumer.js';
 import { need } from '../../../../core/model/grant.js';
 import { releasePrefix } from '../../../../core/model/releases/release.js';
 import { isSecret } from '../../../../core/model/secret.js';
-import { type Report, Reports } from '../../../../replica/watch/reports.js';
-import type { Documents, WatchPosition } from '../../../../replica/watch/subscriptions.js';
+import { type WatchReport, WatchReports } from '../../../../replica/watch/reports.js';
+import type { WatchedDocuments, WatchPosition } from '../../../../replica/watch/subscriptions.js';
 import type { Watcher, WatchSink } from '../../../../replica/watch/types.js';
 import type { Access } from '../../../../server/call/access.js';
 import { rejectionOf } from '../../../../server/config/polling/pollers.js';
@@ -18,7 +18,7 @@ import type { Owner } from './owner.js';
 import { failureEntry, failureTag, isFailureTag, type Updates } from './updates.js';
 
 /** The part of a poll that is about the whole process. */
-export type ProcessReport = Pick<Report, 'calls' | 'errors' | 'outcomes' | 'leaving' | 'exit'>;
+export type ProcessReport = Pick<WatchReport, 'calls' | 'errors' | 'outcomes' | 'leaving' | 'exit'>;
 
 export class DocumentSubscription implements WatchPosition, WatchSink {
   lastChange = 0;
@@ -29,8 +29,8 @@ export class DocumentSubscription implements WatchPosition, WatchSink {
   /** The tag that the process should have, by key. */
   private readonly sent = new Map<string, string>();
   private readonly keys = new Set<string>();
-  private readonly reports = new Reports();
-  private readonly subject: Documents;
+  private readonly reports = new WatchReports();
+  private readonly subject: WatchedDocuments;
   private readonly unlist: (keepAt?: number) => void;
   private watcher: Watcher | undefined;
   /** While the subscription is stale, the revision up to which it was not. */
@@ -182,6 +182,6 @@ function tagOf(served: ServedVersion | undefined): string {
   return `${served?.version ?? 0}-${served?.publishedAtMs ?? 0}${served?.release ? '-canary' : ''}`;
 }
 
-function selectionOf(keys: ReadonlySet<string>): Pick<Documents, 'selects' | 'selection'> {
+function selectionOf(keys: ReadonlySet<string>): Pick<WatchedDocuments, 'selects' | 'selection'> {
   return { selects: (key) => keys.has(key), selection: () => [...keys].sort().join() };
 }

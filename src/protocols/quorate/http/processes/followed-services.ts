@@ -4,7 +4,7 @@ import { encodeWhole, type Steps } from '../../../../base/async/steps.js';
 import type { Revision } from '../../../../base/ids.js';
 import { jsonList } from '../../../../base/json/json-pieces.js';
 import { prefixRange } from '../../../../base/ranges.js';
-import type { Change } from '../../../../core/machine/types.js';
+import type { KeyChange } from '../../../../core/machine/types.js';
 import { REGISTRY_ROOT, servicePrefix, settingsKey } from '../../../../core/model/registry-keys.js';
 import type { Replica } from '../../../../replica/types.js';
 import type { Watcher, WatchSink } from '../../../../replica/watch/types.js';
@@ -75,7 +75,7 @@ export class FollowedService implements WatchSink {
     return this.watcher.deliveredRevision;
   }
 
-  onChanges(revision: Revision, changes: readonly Change[]): boolean {
+  onChanges(revision: Revision, changes: readonly KeyChange[]): boolean {
     const onlyAdds = changes.every(({ current, previous }) => !previous && current.key.startsWith(REGISTRY_ROOT));
     this.noteChange(revision, !onlyAdds);
     return true;

@@ -22,7 +22,7 @@ interface BacklogOptions {
   readonly scheduler: { now(): number };
 }
 
-export class Backlogs {
+export class ListenBacklogs {
   /** This member's waits: when each started, and how much longer it counts. */
   private readonly own = new Map<number, number>();
   private readonly reports = new Map<MemberId, { readonly sinceMs: number; readonly expiresAt: number }>();

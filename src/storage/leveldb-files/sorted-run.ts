@@ -1,5 +1,5 @@
 /** An iterator over a sorted run of records from one table or from the write-ahead logs. */
-export interface Run {
+export interface SortedRun {
   /** The key and value of the current record. */
   readonly key: Buffer;
   readonly value: Buffer;

@@ -11,14 +11,17 @@ import { REGISTRY_ROOT, serviceOf, syncNamespace } from '../../model/registry-ke
 import { grant } from '../leases/grant.js';
 import type { Lease } from '../leases/leases.js';
 import type { Parts } from '../parts.js';
-import { suspected } from './instance-json.js';
+import { asSuspect } from './instance-json.js';
 import type { ServiceState } from './services.js';
 
 /** The reason is stored in replicated state and must stay byte for byte. */
 const reason = 'the region sync has stopped confirming it';
 
-/** Moves the copies that are still needed off a lease that is about to expire. No revision may be open. */
-export function holdCopies(parts: Parts, lease: Lease): void {
+/**
+ * Moves the remote instances that are still needed off a lease that is about to expire. Their stored JSON marks them as
+ * `heldCopy`, a name that is part of the storage format. No revision may be open.
+ */
+export function preserveRemoteInstances(parts: Parts, lease: Lease): void {
   const { keys, services, bounds, level, wallMs } = parts;
   if (level < since.heldCopies) return;
   const nameOf = (key: Key) => serviceOf(key, REGISTRY_ROOT.length);
@@ -32,14 +35,14 @@ export function holdCopies(parts: Parts, lease: Lease): void {
       if (at > 0 && at % bounds.instancesPerRevision === 0) keys.commit();
       const { value } = keys.newest(present(keys.index.get(key), 'a leased key must be in the index'));
       const flagged = objectBytes(parseObject(value) ?? {}, { heldCopy: true });
-      keys.put(key, suspected(flagged, lease.id, reason, wallMs, level), hold.lease.id);
+      keys.put(key, asSuspect(flagged, lease.id, reason, wallMs, level), hold.lease.id);
     }
     keys.commit();
   }
 }
 
-/** Ends the holds of the services that the current log entry has given something better. */
-export function releaseCopies(parts: Parts): void {
+/** Expires the preserved remote instances of each service that no longer needs them after the current log entry. */
+export function releaseRemoteInstances(parts: Parts): void {
   const { services, leases, clock, touchedWithCopies } = parts;
   const { regions } = services;
   if (touchedWithCopies.size === 0) return;

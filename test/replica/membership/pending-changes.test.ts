@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { type Index, index, type MemberId } from '../../../src/base/ids.js';
 import type { ChangeResponse } from '../../../src/replica/membership/change-request.js';
-import { Changes } from '../../../src/replica/membership/changes.js';
+import { PendingChanges } from '../../../src/replica/membership/pending-changes.js';
 
 const timeoutMs = 1_000;
 const id = 4 as MemberId;
@@ -10,7 +10,7 @@ const notReady: ChangeResponse = { index: 0, refused: 'notCaughtUp', why: 'it la
 const membership = { voters: [id], outgoing: [], learners: [] };
 
 function waiting(isAbandoned = () => false) {
-  const changes = new Changes(timeoutMs);
+  const changes = new PendingChanges(timeoutMs);
   const promoted = changes.add(promote, () => id, 60_000, 0, isAbandoned);
   /** Returns the token of the only request that is due at `now`. */
   const ask = (now: number): number => {

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import type { MemberId } from '../../../src/base/ids.js';
 import { limits } from '../../../src/base/limits.js';
 import { encodeCommand } from '../../../src/replica/codec/command-codec.js';
-import { Intake } from '../../../src/replica/writes/intake.js';
+import { AppendQueue } from '../../../src/replica/writes/append-queue.js';
 import { bulk, put } from '../../core/machine/builders.js';
 
 const member = 1 as MemberId;
@@ -12,52 +12,52 @@ const run = (incarnation: number, firstSequence: number, ...texts: string[]) => 
   firstSequence,
   commands: texts.map((text) => Buffer.from(text)),
 });
-const texts = (intake: Intake) =>
-  intake.take().flatMap((group) => group.flatMap(({ commands }) => commands.map((command) => command.toString())));
+const texts = (queue: AppendQueue) =>
+  queue.take().flatMap((group) => group.flatMap(({ commands }) => commands.map((command) => command.toString())));
 
 describe('Intake', () => {
   it('admits each sequence number once', () => {
-    const intake = new Intake();
-    intake.add(run(1, 1, 'a', 'b'));
-    intake.add(run(1, 1, 'a', 'b', 'c'));
-    expect(texts(intake)).toEqual(['a', 'b', 'c']);
-    intake.add(run(1, 2, 'b', 'c'));
-    expect(intake.isEmpty).toBe(true);
+    const queue = new AppendQueue();
+    queue.add(run(1, 1, 'a', 'b'));
+    queue.add(run(1, 1, 'a', 'b', 'c'));
+    expect(texts(queue)).toEqual(['a', 'b', 'c']);
+    queue.add(run(1, 2, 'b', 'c'));
+    expect(queue.isEmpty).toBe(true);
   });
 
   it('drops a run after a sequence gap, so that the state machine never sees a gap', () => {
-    const intake = new Intake();
-    intake.add(run(1, 2, 'b'));
-    expect(intake.isEmpty).toBe(true);
-    intake.note(member, 1, 1);
-    intake.add(run(1, 2, 'b'));
-    expect(texts(intake)).toEqual(['b']);
+    const queue = new AppendQueue();
+    queue.add(run(1, 2, 'b'));
+    expect(queue.isEmpty).toBe(true);
+    queue.note(member, 1, 1);
+    queue.add(run(1, 2, 'b'));
+    expect(texts(queue)).toEqual(['b']);
   });
 
   it('drops an older incarnation and restarts the sequence for a newer one', () => {
-    const intake = new Intake();
-    intake.note(member, 5, 100);
-    intake.add(run(4, 101, 'old'));
-    intake.add(run(6, 1, 'new'));
-    intake.add(run(5, 101, 'old'));
-    expect(texts(intake)).toEqual(['new']);
+    const queue = new AppendQueue();
+    queue.note(member, 5, 100);
+    queue.add(run(4, 101, 'old'));
+    queue.add(run(6, 1, 'new'));
+    queue.add(run(5, 101, 'old'));
+    expect(texts(queue)).toEqual(['new']);
   });
 
   it('deduplicates against the log and state machine after an election', () => {
-    const intake = new Intake();
-    intake.add(run(1, 1, 'a'));
-    intake.reset();
-    intake.note(member, 1, 7);
-    intake.note(member, 1, 5);
-    intake.add(run(1, 6, 'f', 'g', 'h'));
-    expect(texts(intake)).toEqual(['h']);
+    const queue = new AppendQueue();
+    queue.add(run(1, 1, 'a'));
+    queue.reset();
+    queue.note(member, 1, 7);
+    queue.note(member, 1, 5);
+    queue.add(run(1, 6, 'f', 'g', 'h'));
+    expect(texts(queue)).toEqual(['h']);
   });
 
   it('splits pending commands into size-limited entries with correct sequence numbers', () => {
-    const intake = new Intake();
+    const queue = new AppendQueue();
     const big = Buffer.alloc(limits.entryBytes / 2);
-    intake.add({ member, incarnation: 1, firstSequence: 1, commands: [big, big, big, big, big] });
-    const groups = intake.take();
+    queue.add({ member, incarnation: 1, firstSequence: 1, commands: [big, big, big, big, big] });
+    const groups = queue.take();
     expect(groups.map((group) => group.map((part) => [part.firstSequence, part.commands.length]))).toEqual([
       [[1, 2]],
       [[3, 2]],
@@ -66,7 +66,7 @@ describe('Intake', () => {
   });
 
   it('closes an entry at the write limit, however small the writes are', () => {
-    const intake = new Intake();
+    const queue = new AppendQueue();
     const packet = encodeCommand(
       bulk(
         's',
@@ -75,8 +75,8 @@ describe('Intake', () => {
       ),
       '',
     );
-    intake.add({ member, incarnation: 1, firstSequence: 1, commands: Array.from({ length: 7 }, () => packet) });
-    const groups = intake.take().map((group) => group.flatMap(({ commands }) => commands).length);
+    queue.add({ member, incarnation: 1, firstSequence: 1, commands: Array.from({ length: 7 }, () => packet) });
+    const groups = queue.take().map((group) => group.flatMap(({ commands }) => commands).length);
     expect(groups).toEqual([3, 3, 1]);
     expect(400 * 3).toBeGreaterThanOrEqual(limits.entryWrites);
   });

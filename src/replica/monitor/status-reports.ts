@@ -7,17 +7,17 @@ import { since } from '../../base/levels.js';
 import { isVoter } from '../../core/raft/membership.js';
 import { isQuorum, majority } from '../../core/raft/quorum.js';
 import type { Membership } from '../../core/raft/types.js';
-import { DiskReport } from '../../wire/proto/gen/internal.js';
-import type { DiskMessage, Transport } from '../transport/transport.js';
+import * as wire from '../../wire/proto/gen/internal.js';
+import type { StatusReportMessage, Transport } from '../transport/transport.js';
 import { type DiskStatus, diskStates } from './disk-thresholds.js';
 import { diskUses } from './disk-use.js';
 
-/** The index of each value is its number in a DiskReport. */
+/** The index of each value is its number in a StatusReport. */
 const shortages = [undefined, 'disk', 'memory', 'clock', 'stall'] as const;
-export type Shortage = (typeof shortages)[number];
-const phases = ['serving', 'leaving', 'paused', 'catchingUp'] as const;
+export type ResourceShortage = (typeof shortages)[number];
+const servingStates = ['serving', 'leaving', 'paused', 'catchingUp'] as const;
 /** See step-aside.ts. */
-export type Phase = (typeof phases)[number];
+export type ServingState = (typeof servingStates)[number];
 
 /** The size of a member's state at one index. */
 export interface DataSize {
@@ -30,9 +30,9 @@ export interface DataSize {
 }
 
 export interface MemberFitness {
-  readonly phase: Phase;
+  readonly servingState: ServingState;
   /** The resource that the member lacks, such as a correct clock, or, if it has stepped aside, last lacked. */
-  readonly shortage: Shortage;
+  readonly shortage: ResourceShortage;
   /** True if the member is serving, has all its data, can write, and has kept up with a leader recently. */
   readonly isActive: boolean;
   /** True if the member is current and ready to run health checks. Peers report this only while they are active. */
@@ -41,7 +41,7 @@ export interface MemberFitness {
   readonly isStalled: boolean;
 }
 
-export interface Report extends MemberFitness {
+export interface StatusReport extends MemberFitness {
   readonly disk: DiskStatus;
   readonly data: DataSize;
 }
@@ -73,16 +73,16 @@ interface Cluster {
   membership(): Membership;
   members(): readonly { readonly id: MemberId }[];
   ownFitness(): MemberFitness;
-  ownReport(): Report;
+  ownReport(): StatusReport;
   /** True while this member recovers from data loss, or trails a leader that it is connected to. */
   isCatchingUp(): boolean;
   reaches(member: MemberId): boolean;
 }
 
-export class MemberReports {
+export class StatusReports {
   private readonly self: MemberId;
   private readonly ttlMs: number;
-  private readonly reports = new Map<MemberId, Report & Links & { readonly at: number }>();
+  private readonly reports = new Map<MemberId, StatusReport & Links & { readonly at: number }>();
   /** When each peer was last active with plenty of disk space. */
   private readonly roomyAt = new Map<MemberId, number>();
   /** Advances with ticks, so that a stall of this process does not make the other members look silent. */
@@ -184,13 +184,14 @@ export class MemberReports {
     if (peers.length === 0) return;
     const data = encode(this.cluster.ownReport(), { heard: [...this.reports.keys()], partners: this.ownPartners() });
     for (const { id: to } of peers)
-      this.options.transport.send({ kind: 'disk', from, to, token: 0, isResponse: false, data });
+      this.options.transport.send({ kind: 'statusReport', from, to, token: 0, isResponse: false, data });
   }
 
-  onMessage({ from, data }: DiskMessage): Report {
+  onMessage({ from, data }: StatusReportMessage): StatusReport {
     const report = decode(data);
     this.reports.set(from, { ...report, at: this.clock });
-    if (report.disk.state !== 'ok' || report.phase !== 'serving') this.roomyAt.set(from, Number.NEGATIVE_INFINITY);
+    if (report.disk.state !== 'ok' || report.servingState !== 'serving')
+      this.roomyAt.set(from, Number.NEGATIVE_INFINITY);
     else if (report.isActive) this.roomyAt.set(from, this.clock);
     return report;
   }
@@ -205,8 +206,8 @@ export class MemberReports {
     const peers = [...this.reports].flatMap(([id, { heard, partners }]) =>
       partners.includes(id) && heard.includes(self) && cluster.reaches(id) ? id : [],
     );
-    const { phase, shortage, isStalled } = cluster.ownFitness();
-    return phase === 'serving' && !shortage && !isStalled && !cluster.isCatchingUp() ? [self, ...peers] : peers;
+    const { servingState, shortage, isStalled } = cluster.ownFitness();
+    return servingState === 'serving' && !shortage && !isStalled && !cluster.isCatchingUp() ? [self, ...peers] : peers;
   }
 
   private othersSuffice(counts: (peer: MemberId) => boolean): boolean {
@@ -216,21 +217,28 @@ export class MemberReports {
   }
 }
 
-function encode({ disk, data, phase, shortage, isActive, takesWork, isStalled }: Report, links: Links): Uint8Array {
+function encode(
+  { disk, data, servingState, shortage, isActive, takesWork, isStalled }: StatusReport,
+  links: Links,
+): Uint8Array {
   // Older versions read only `active`, and must take over the health checks of a member that is not current.
   const activity = { active: isActive && takesWork, activeButBehind: isActive && !takesWork };
-  const fitness = { phase: phases.indexOf(phase), shortage: shortages.indexOf(shortage), ...activity };
+  const fitness = {
+    servingState: servingStates.indexOf(servingState),
+    shortage: shortages.indexOf(shortage),
+    ...activity,
+  };
   const space = { ...disk, state: diskStates.indexOf(disk.state), largestUse: diskUses.indexOf(disk.use) };
-  return DiskReport.encode({ ...space, ...fitness, stalled: isStalled, ...data, ...links });
+  return wire.StatusReport.encode({ ...space, ...fitness, stalled: isStalled, ...data, ...links });
 }
 
-function decode(bytes: Uint8Array): Report & Links {
-  const report = DiskReport.decode(bytes);
+function decode(bytes: Uint8Array): StatusReport & Links {
+  const report = wire.StatusReport.decode(bytes);
   const { freeBytes, reserveBytes, appliedIndex, memoryBytes, historyBytes, storedBytes } = report;
   return {
     disk: { state: diskStates[report.state] ?? 'ok', freeBytes, reserveBytes, use: diskUses[report.largestUse] },
     data: { appliedIndex, memoryBytes, historyBytes, storedBytes },
-    phase: phases[report.phase] ?? 'paused',
+    servingState: servingStates[report.servingState] ?? 'paused',
     shortage: shortages[report.shortage],
     isActive: report.active || report.activeButBehind,
     takesWork: report.active,

@@ -5,10 +5,10 @@
 import { QuorateError, type Reason } from '../../base/errors.js';
 import type { Index } from '../../base/ids.js';
 import type { Membership } from '../../core/raft/types.js';
-import type { Change, ChangeResponse, Rejection } from './change-request.js';
+import type { ChangeResponse, ClusterChange, ClusterChangeRejection } from './change-request.js';
 
 /** This member's applied state. */
-export interface Applied {
+export interface AppliedMembership {
   readonly index: Index;
   readonly membership: Membership;
   readonly level: number;
@@ -20,7 +20,7 @@ interface Pending {
    * attempt counts.
    */
   tokens: number[];
-  readonly change: Change;
+  readonly change: ClusterChange;
   readonly deadline: number;
   /** Returns true once the caller has stopped waiting. */
   readonly isAbandoned: (() => boolean) | undefined;
@@ -32,7 +32,7 @@ interface Pending {
   index: number | undefined;
   last: ChangeResponse | undefined;
   /** Resolves the caller's promise and returns true if the change has taken effect. */
-  readonly trySettle: (applied: Applied) => boolean;
+  readonly trySettle: (applied: AppliedMembership) => boolean;
   readonly reject: (error: QuorateError) => void;
 }
 
@@ -40,7 +40,7 @@ interface Pending {
  * Maps the leader's rejections of a membership change to error reasons. Rejections that map to undefined are retried
  * until the deadline.
  */
-const reasonOf: Readonly<Record<Rejection, Reason | undefined>> = {
+const reasonOf: Readonly<Record<ClusterChangeRejection, Reason | undefined>> = {
   notLeader: undefined,
   inProgress: undefined,
   unknownMember: 'MEMBER_NOT_FOUND',
@@ -51,9 +51,9 @@ const reasonOf: Readonly<Record<Rejection, Reason | undefined>> = {
   levelNotKnown: 'LEVEL_NOT_KNOWN',
 };
 /** Rejections that are retried for one election timeout, because a new leader has not heard from every member yet. */
-const transientRejections: readonly Rejection[] = ['notCaughtUp', 'losesQuorum', 'levelNotKnown'];
+const transientRejections: readonly ClusterChangeRejection[] = ['notCaughtUp', 'losesQuorum', 'levelNotKnown'];
 
-export class Changes {
+export class PendingChanges {
   private pending: Pending[] = [];
   private lastToken = 0;
 
@@ -66,14 +66,14 @@ export class Changes {
 
   /** @param resultOf returns the caller's result once the change has taken effect, and undefined until then */
   add<T>(
-    change: Change,
-    resultOf: (applied: Applied) => T | undefined,
+    change: ClusterChange,
+    resultOf: (applied: AppliedMembership) => T | undefined,
     deadline: number,
     now: number,
     isAbandoned?: () => boolean,
   ): Promise<T> {
     return new Promise((resolve, reject) => {
-      const trySettle = (applied: Applied): boolean => {
+      const trySettle = (applied: AppliedMembership): boolean => {
         const result = resultOf(applied);
         if (result !== undefined) resolve(result);
         return result !== undefined;
@@ -84,7 +84,7 @@ export class Changes {
   }
 
   /** Returns the requests that should be sent now. */
-  due(now: number): readonly { readonly token: number; readonly change: Change }[] {
+  due(now: number): readonly { readonly token: number; readonly change: ClusterChange }[] {
     this.dropAbandoned();
     const due = this.pending.filter(({ sentAt, hasResponse, index }) => {
       // Resend an unanswered request too, because it may have been lost.
@@ -127,7 +127,7 @@ export class Changes {
     this.settle([pending], () => pending.reject(new QuorateError(reason, response.why)));
   }
 
-  onApplied(applied: Applied): void {
+  onApplied(applied: AppliedMembership): void {
     const due = this.pending.filter(({ index }) => index !== undefined && index <= applied.index);
     const arrived = due.filter(({ trySettle }) => trySettle(applied));
     // Retry the changes that have not taken effect at their log index: the entry was lost in a leader change, or joint

@@ -7,7 +7,7 @@ import type { Difference, Slice } from './differences.js';
 
 const empty = Buffer.alloc(0);
 
-export class DiskPass {
+export class DiskScanPacer {
   private from: Uint8Array = empty;
   private nextAt: number;
 

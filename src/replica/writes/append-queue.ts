@@ -12,7 +12,7 @@ interface Origin {
   lastSequence: number;
 }
 
-export class Intake {
+export class AppendQueue {
   private runs: EncodedRun[] = [];
   private readonly origins = new Map<MemberId, Origin>();
 

@@ -22,7 +22,7 @@ const maxElectionTimeouts = 10;
  * Returns the extra ticks to wait for anything that other members must persist first. Returns 0 if the local disk is
  * fast.
  */
-export function ticksForDisks({ persistence, now, options }: RaftState): number {
+export function diskGraceTicks({ persistence, now, options }: RaftState): number {
   return Math.min(writesWaitedFor * persistence.ticksPerWrite(now), maxElectionTimeouts * options.electionTicks);
 }
 
@@ -42,13 +42,13 @@ export function awaitsDisks(raft: RaftState): boolean {
   // While this candidate's own vote is still being written, a new election is pointless: its vote would be persisted
   // even later.
   if (raft.role === 'candidate' && !raft.votes.has(raft.id)) return true;
-  return raft.supported !== undefined && raft.now - raft.supported.since < ticksForDisks(raft);
+  return raft.supported !== undefined && raft.now - raft.supported.since < diskGraceTicks(raft);
 }
 
 /** Disk latency as seen by Raft, in ticks. */
-export interface Pace {
+export interface DiskLatency {
   /** The extra time, beyond an election timeout, that this member allows for other members' disks. */
-  readonly patience: number;
+  readonly graceTicks: number;
   /** True if the log has entries that are not yet persisted on this member. */
   readonly behind: boolean;
   /**
@@ -58,11 +58,11 @@ export interface Pace {
   readonly followerCommitTicks: number | undefined;
 }
 
-export function paceOf(raft: RaftState): Pace {
+export function diskLatencyOf(raft: RaftState): DiskLatency {
   const { log, persistence, outpacedAt } = raft;
   const began = outpacedAt && persistence.beganFor((log.persisted + 1) as Index);
   return {
-    patience: ticksForDisks(raft),
+    graceTicks: diskGraceTicks(raft),
     behind: log.persisted < log.last,
     followerCommitTicks: outpacedAt && outpacedAt - (began ?? outpacedAt),
   };
