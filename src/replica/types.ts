@@ -212,7 +212,7 @@ export interface Replica {
    * - NO_SPACE, without effect, until memory or disk space is freed.
    * @param queue commands in one queue wait only for each other; by default they share a common queue
    * @param principal the caller; anonymous by default
-   * @param fingerprint identifies the request that has the ID (see Request.fingerprint); 0 for none
+   * @param fingerprint identifies the request that has the ID (see CommandRequest.fingerprint); 0 for none
    */
   submit(
     command: Command,

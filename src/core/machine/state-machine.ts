@@ -572,7 +572,7 @@ export class StateMachine {
   }
 
   /**
-   * Reads a version by reference, such as `Change.previous`. The version is available in the event loop turn that
+   * Reads a version by reference, such as `KeyChange.previous`. The version is available in the event loop turn that
    * produced the change, and afterward until it is compacted.
    */
   read(ref: VersionRef): KeyVersion {

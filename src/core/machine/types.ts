@@ -278,7 +278,7 @@ export interface RequestState {
   readonly appliedAt: ClusterTime;
   /** The kind of command. A retry must be of the same kind. */
   readonly command: NonNullable<CommandMessage['kind']>;
-  /** See Request.fingerprint. */
+  /** See CommandRequest.fingerprint. */
   readonly fingerprint?: number | undefined;
   readonly outcome: Outcome;
 }

@@ -64,7 +64,7 @@ export class ConsistencyCheck {
   private query: PendingQuery | undefined;
   private responsePending = false;
   private readonly agreed = new Map<MemberId, Index>();
-  private readonly pass: DiskScanPacer;
+  private readonly scanPacer: DiskScanPacer;
 
   /**
    * @param members lists every member that stores data
@@ -83,7 +83,7 @@ export class ConsistencyCheck {
     private readonly onDifferences: (differences: readonly Difference[]) => void,
     private readonly hasSteppedAside: (member: MemberId) => boolean = () => false,
   ) {
-    this.pass = new DiskScanPacer(this.bounds.comparePauseMs, options.scheduler.now());
+    this.scanPacer = new DiskScanPacer(this.bounds.comparePauseMs, options.scheduler.now());
   }
 
   private get self(): MemberId {
@@ -205,7 +205,8 @@ export class ConsistencyCheck {
     const { differences } = findDifferences({ ...comparison, hashes: stored, slice: compared }, known);
     // Move on to the next key range only if every member could read this one and all match. Otherwise it is compared
     // again.
-    if (differences.length === 0 && stored.size === hashes.size) this.pass.passed(to, this.options.scheduler.now());
+    if (differences.length === 0 && stored.size === hashes.size)
+      this.scanPacer.passed(to, this.options.scheduler.now());
     return differences;
   }
 
@@ -231,7 +232,7 @@ export class ConsistencyCheck {
    * record that might never have been read.
    */
   private nextSlice(now: number): Slice | undefined {
-    return this.peers.length > 0 ? this.pass.next(now, this.differences) : undefined;
+    return this.peers.length > 0 ? this.scanPacer.next(now, this.differences) : undefined;
   }
 
   private get peers(): MemberId[] {

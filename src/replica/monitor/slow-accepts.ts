@@ -1,4 +1,4 @@
-/** Decides whether connections that wait at a member are an overload (overload.ts) or only a backlog (backlogs.ts). */
+/** Decides whether waiting connections are an overload (overload.ts) or only a backlog (listen-backlogs.ts). */
 import { since } from '../../base/levels.js';
 import { LEASE_EXTENSION } from '../../core/machine/bounds.js';
 import type { Command } from '../../core/machine/commands/all.js';

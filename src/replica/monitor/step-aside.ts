@@ -7,7 +7,7 @@
  *   decision made here;
  * - catchingUp: Raft runs, but clients are not served yet. A member with a stalled disk waits here instead of pausing,
  *   so that it still helps the leader confirm reads if another voter fails.
- * A voter goes back to serving from any serving state as soon as the quorum needs it. Its limits then apply to all writes.
+ * A voter goes back to serving from any state as soon as the quorum needs it. Its limits then apply to all writes.
  */
 
 import { ExponentialDelay } from '../../base/async/backoff.js';

@@ -45,8 +45,8 @@ export interface StatusReportMessage extends Omit<ChangeMessage, 'kind'> {
 }
 /**
  * Reports that the sender is overloaded, and has no response. If `isResponse` is set, it reports only a backlog
- * (monitor/listen-backlogs.ts): the token is the longest wait in milliseconds, or 0 at the end. Versions before 0.8.0 take
- * either for an overload.
+ * (monitor/listen-backlogs.ts): the token is the longest wait in milliseconds, or 0 at the end. Versions before 0.8.0
+ * take either for an overload.
  */
 export interface OverloadMessage extends Omit<ChangeMessage, 'kind'> {
   readonly kind: 'overload';

@@ -15,7 +15,7 @@ const run = (incarnation: number, firstSequence: number, ...texts: string[]) => 
 const texts = (queue: AppendQueue) =>
   queue.take().flatMap((group) => group.flatMap(({ commands }) => commands.map((command) => command.toString())));
 
-describe('Intake', () => {
+describe('AppendQueue', () => {
   it('admits each sequence number once', () => {
     const queue = new AppendQueue();
     queue.add(run(1, 1, 'a', 'b'));
