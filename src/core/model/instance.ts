@@ -2,6 +2,8 @@
 
 import { AssertionFailure } from '../../base/assert.js';
 import { decodeJson } from '../../base/bytes.js';
+import type { LeaseId } from '../../base/ids.js';
+import { objectBytes } from '../../base/json/json-object.js';
 import { conditionOf, type InstanceCondition, isInService } from '../../base/registry/condition.js';
 import type { InstanceOrigin__Output as Origin } from '../../wire/proto/gen/quorate/v1/InstanceOrigin.js';
 import { InstanceStatus } from '../../wire/proto/gen/quorate/v1/InstanceStatus.js';
@@ -38,7 +40,7 @@ import {
 const defaultWeight = 100;
 
 /** A stored instance as proto3 JSON. Zero values are omitted, and 64-bit integers are strings. */
-interface InstanceJson extends ProtocolRecords {
+export interface InstanceJson extends ProtocolRecords {
   readonly namespace: string;
   readonly service: string;
   readonly id: string;
@@ -72,7 +74,33 @@ interface InstanceJson extends ProtocolRecords {
   readonly weightOverride?: { readonly ownWeight?: number; readonly operatorName: string; readonly setAtMs: string };
   /** The live leases of superseded registrations. Internal to the state machine. */
   readonly formerLeases?: readonly string[];
+  /** Other registrations of the same ID and endpoint join this one instead of replacing it. */
+  readonly shared?: boolean;
+  /** The registrations that share the instance with its owner. */
+  readonly sharers?: readonly Sharer[];
+  /** An evacuation has withdrawn the instance. */
+  readonly evacuated?: boolean;
+  /** A remote instance that is kept after its lease has expired. */
+  readonly heldCopy?: boolean;
 }
+
+/** One of the registrations that share an instance. */
+export interface Sharer {
+  readonly lease: LeaseId;
+  /** The status that this registration reported. */
+  readonly status: string;
+  /**
+   * The lease's deadline when the registration stopped being the owner. Until the lease is renewed, the registration may
+   * be left over from a process that crashed.
+   */
+  readonly deadline: number;
+}
+
+/** Fields of a stored instance whose values have not been validated. */
+export type InstanceFields = { readonly [Name in keyof InstanceJson]?: unknown };
+
+/** Like objectBytes, but accepts only the fields that InstanceJson declares. */
+export const instanceBytes: (parsed: InstanceFields, ...changes: readonly InstanceFields[]) => Uint8Array = objectBytes;
 
 /** The fields that an instance's owner provides at registration. */
 type Registered = Pick<
@@ -123,7 +151,7 @@ export function checkOrigin({ kind, name, id }: Origin, level: number): void {
  * @param registeredAtMs wall-clock time in Unix milliseconds
  * @param ofProtocol extra fields that only the registering protocol reads
  */
-export function instanceJson(instance: Registered, registeredAtMs: number, ofProtocol?: object): Buffer {
+export function instanceJson(instance: Registered, registeredAtMs: number, ofProtocol?: InstanceFields): Buffer {
   const { origin } = instance;
   const json: InstanceJson = {
     namespace: instance.namespace,

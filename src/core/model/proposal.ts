@@ -99,15 +99,18 @@ export function parseProposal(record: Uint8Array): Proposal {
   return decodeJson<Proposal>(record);
 }
 
+export type ContentHead = Omit<ConfigContent, 'value'>;
+
 /** Serializes content as one line of JSON metadata followed by the value. */
 export function contentRecord({ value, contentType, sha256, source }: ConfigContent): Uint8Array {
-  return Buffer.concat([Buffer.from(`${JSON.stringify({ contentType, sha256, source })}\n`), value]);
+  const head: ContentHead = { contentType, sha256, source };
+  return Buffer.concat([Buffer.from(`${JSON.stringify(head)}\n`), value]);
 }
 
 export function parseContent(record: Uint8Array): ConfigContent {
   const bytes = asBuffer(record);
   const end = bytes.indexOf('\n');
-  const head = JSON.parse(bytes.toString('utf8', 0, end)) as Omit<ConfigContent, 'value'>;
+  const head = JSON.parse(bytes.toString('utf8', 0, end)) as ContentHead;
   return { ...head, value: bytes.subarray(end + 1) };
 }
 

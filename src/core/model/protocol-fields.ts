@@ -103,7 +103,7 @@ function taggedAddressOf(tag = '', entry: StoredFields): ProtocolFields['taggedA
 }
 
 /** Returns the stored form, which omits empty fields as proto3 JSON does. */
-export function protocolFieldsJson(fields: ProtocolFields): object {
+export function protocolFieldsJson(fields: ProtocolFields): Partial<ProtocolFields> {
   return Object.fromEntries(Object.entries(fields).filter(([, value]) => value.length > 0));
 }
 

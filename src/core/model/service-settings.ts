@@ -25,7 +25,7 @@ export const selfPreservationDefaults = {
 } as const;
 
 /** Stored settings as proto3 JSON. Zero values are omitted, and 64-bit integers are strings. */
-interface SettingsJson {
+export interface SettingsJson {
   readonly namespace: string;
   readonly name: string;
   readonly guard?: {

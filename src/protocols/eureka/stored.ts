@@ -34,7 +34,7 @@ export function storedJson({ namespace, service, id }: InstanceName, stored: Sto
     weight: 0,
     checks: [],
   };
-  return instanceJson(instance, registeredAtMs, { eureka: { details, source } });
+  return instanceJson(instance, registeredAtMs, { eureka: { details, source } satisfies EurekaRecord });
 }
 
 /**
@@ -45,7 +45,9 @@ export function withMetadata(version: KeyVersion, more: Metadata): Uint8Array {
   const entry = entryOf(version);
   const metadata = { ...entry.stored.metadata, ...more };
   checkMetadata(metadata);
-  const own = entry.source ? { ...labelsIn(metadata), eureka: { details: entry.details, source: 'client' } } : {};
+  const own = entry.source
+    ? { ...labelsIn(metadata), eureka: { details: entry.details, source: 'client' } satisfies EurekaRecord }
+    : {};
   return withFields(version, { metadata }, own);
 }
 

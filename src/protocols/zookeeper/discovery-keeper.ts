@@ -26,7 +26,7 @@ const checksBeforeWarning = 30;
 const checksPerMinute = 60_000 / checkMs;
 const maxSkippedPerMinute = 20;
 
-interface DiscoveryRecord {
+export interface DiscoveryRecord {
   readonly paths: readonly BasePath[];
   /** The settings of the members that have any, by member ID. */
   readonly members: Readonly<Record<string, readonly BasePath[]>>;

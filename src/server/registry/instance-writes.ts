@@ -1,4 +1,5 @@
 /** Helpers for the instances that a RecordTxn registers, updates and deregisters. */
+
 import { isDeepStrictEqual } from 'node:util';
 import type { Key } from '../../base/ids.js';
 import { type JsonObject, objectBytes, parseObject } from '../../base/json/json-object.js';
@@ -8,6 +9,7 @@ import { parseStatusOverride } from '../../core/machine/registry/instance-status
 import { parseWeightOverride } from '../../core/machine/registry/instance-weight-json.js';
 import type { StateMachine } from '../../core/machine/state-machine.js';
 import type { InstanceWrite } from '../../core/machine/types.js';
+import type { InstanceFields } from '../../core/model/instance.js';
 import type { KeyVersion } from '../../core/model/key-version.js';
 import { parseInstanceKey, statusOverrideKey, weightKey } from '../../core/model/registry-keys.js';
 
@@ -50,7 +52,7 @@ export function isRedundant(machine: StateMachine, write: InstanceWrite): boolea
 }
 
 /** Returns an instance's record with these fields replaced, and all others as they are stored. */
-export function withFields({ value }: KeyVersion, ...changes: readonly object[]): Uint8Array {
+export function withFields({ value }: KeyVersion, ...changes: readonly InstanceFields[]): Uint8Array {
   return objectBytes(parseObject(value) ?? {}, ...changes);
 }
 

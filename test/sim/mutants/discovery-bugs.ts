@@ -216,7 +216,7 @@ export const discoveryBugs: readonly Mutant[] = [
     edits: [
       {
         file: 'src/core/machine/registry/instance-json.ts',
-        find: "if (healthOf(held) === 'FAILING') return objectBytes(held);",
+        find: "if (healthOf(held) === 'FAILING') return instanceBytes(held);",
         replace: '',
       },
       // Most simulated instances fail without having passed, and this rule would keep those FAILING.

@@ -14,7 +14,7 @@ export interface LoginSession {
 }
 
 /** Ends all sessions of a password that expire no later than `untilMs`. */
-type Cutoff = Omit<LoginSession, 'id'>;
+export type Cutoff = Omit<LoginSession, 'id'>;
 
 /** A record outlives its session by this long, because a member's clock may be behind the leader's. */
 const clockSkewMs = 3_600_000;

@@ -15,13 +15,18 @@ import { RevokedTokens } from './revoked-tokens.js';
 /** The record that holds the session signing key. Backups omit it, because the key allows forging sessions. */
 export const SIGNING_KEY_RECORD = 'key/';
 
-interface AuthState {
+export interface AuthState {
   readonly enabled: boolean;
   /** The auth revision. It starts at 1, as in etcd, and increases with every change. */
   readonly revision: number;
   readonly lastPrincipal: Principal;
   /** The auth revision at which an administrator last replaced the signing key. */
   readonly keyRotatedAt?: number | undefined;
+}
+
+export interface AuditHeadRecord {
+  readonly member: MemberId;
+  readonly head: AuditHead;
 }
 
 const initial: AuthState = { enabled: false, revision: 1, lastPrincipal: UNKNOWN_CALLER };
@@ -49,7 +54,7 @@ export class AuthTable {
    * The latest hash-chain position (head) of each member's audit log files. Heads affect no permissions, so they do not
    * increase the auth revision.
    */
-  readonly auditHeads: RecordMap<{ readonly member: MemberId; readonly head: AuditHead }>;
+  readonly auditHeads: RecordMap<AuditHeadRecord>;
   readonly endedSessions: EndedSessions;
   readonly revokedTokens: RevokedTokens;
   private readonly states: RecordMap<AuthState>;

@@ -33,7 +33,7 @@ export class UsableSeries {
   /** @param wasDeregistered whether an entry of the log shows that a request removed the point's instances */
   constructor(
     journal: Journal,
-    prefix: string,
+    prefix: 'change/usable/',
     bounds: Bounds,
     private readonly wasDeregistered: (point: UsablePoint) => boolean,
   ) {

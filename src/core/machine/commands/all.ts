@@ -51,7 +51,7 @@ import { type WebhookReportCommand, webhookReport } from './webhook-report.js';
 import { type ZnodeSessionCommand, znodeSession } from './znode-session.js';
 import { type ZnodeWriteCommand, znodeWrite } from './znode-write.js';
 
-interface Commands {
+export interface Commands {
   readonly put: PutCommand;
   readonly deleteRange: DeleteRangeCommand;
   readonly txn: TxnCommand;

@@ -58,6 +58,10 @@ export type ProposalMoveCommand = ProposalMove & {
   readonly remerged?: Remerged | undefined;
 };
 
+/** The command's JSON. The merged documents are in a protobuf field beside it. */
+export type ProposalMoveJson = WithoutRemerged<ProposalMoveCommand> & Pick<Remerged, 'obstacle'>;
+type WithoutRemerged<C> = C extends unknown ? Omit<C, 'remerged'> : never;
+
 /** The versions that were published, if any. */
 type Moved = number[] | ErrorResult;
 
@@ -77,11 +81,15 @@ export const proposalMove: CommandType<'proposalMove', ProposalMoveCommand> = {
     if (!remerged) return asJson.toMessage(command);
     // Omit the document names from the log: the merged changes may already fill the command, and only the submitting
     // member needs the names.
-    const { json } = asJson.toMessage({ ...command, names: [], obstacle: remerged.obstacle });
+    const { json } = asJson.toMessage({
+      ...command,
+      names: [],
+      obstacle: remerged.obstacle,
+    } satisfies ProposalMoveJson);
     return { json, remerged: publicationToMessage({ ...remerged, author: '', comment: '', publishedAtMs: 0 }) };
   },
   fromMessage(message) {
-    const { obstacle, ...command } = asJson.fromMessage<ProposalMoveCommand & Pick<Remerged, 'obstacle'>>(message);
+    const { obstacle, ...command } = asJson.fromMessage<ProposalMoveJson>(message);
     if (!message.remerged) return command;
     return { ...command, remerged: { ...publicationFromMessage(message.remerged), obstacle } };
   },

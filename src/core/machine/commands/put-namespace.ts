@@ -49,7 +49,8 @@ export const putNamespace: CommandType<'putNamespace', PutNamespaceCommand> = {
     if (freeze !== undefined) settings.freeze = freeze ? storedFreeze(parts, namespace, freeze) : undefined;
     const policies = policy && withPolicy(settings.policies ?? [], namespace, policy);
     if (policies && !Array.isArray(policies)) return policies;
-    rules.write(namespaceKey(namespace), Buffer.from(JSON.stringify(policies ? { ...settings, policies } : settings)));
+    const record: NamespaceSettings = policies ? { ...settings, policies } : settings;
+    rules.write(namespaceKey(namespace), Buffer.from(JSON.stringify(record)));
     keys.commit();
     return { kind: 'configPublish', versions: [] };
   },

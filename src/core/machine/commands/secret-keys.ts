@@ -67,7 +67,7 @@ function isDue({ secrets, level }: Parts, action: 'add' | 'rewrap', key: Wrapped
   return level < since.namespaceRemoval || (stored !== undefined && !isSameMaster(stored.master, key.master));
 }
 
-function write({ keys }: Parts, records: readonly (readonly [Key, object])[]): Result {
+function write({ keys }: Parts, records: readonly (readonly [Key, MasterKeyId | WrappedKey])[]): Result {
   for (const [key, record] of records) keys.put(key, Buffer.from(JSON.stringify(record)), NO_LEASE);
   keys.commit();
   return { kind: 'configPublish', versions: [] };

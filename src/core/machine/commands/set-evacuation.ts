@@ -56,7 +56,15 @@ function request(parts: Parts, command: SetEvacuationCommand): void {
   assert(granted.kind === 'granted', 'the TTL of a request must be positive');
   for (const pattern of patterns) {
     const excluded = command.excluded.filter((each) => overlaps(each, pattern));
-    const record = { pattern, excluded, region, started: false, operatorName, reason, atMs: parts.wallMs };
+    const record: EvacuationRecord = {
+      pattern,
+      excluded,
+      region,
+      started: false,
+      operatorName,
+      reason,
+      atMs: parts.wallMs,
+    };
     store(parts, record, granted.lease.id);
   }
 }

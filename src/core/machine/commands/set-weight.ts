@@ -1,11 +1,12 @@
-import { objectBytes, parseObject } from '../../../base/json/json-object.js';
+import { parseObject } from '../../../base/json/json-object.js';
 import { since } from '../../../base/levels.js';
 import { need } from '../../model/grant.js';
+import { instanceBytes } from '../../model/instance.js';
 import { instanceKey, selfPreservationKey, weightKey } from '../../model/registry-keys.js';
 import { undoOfInstance } from '../changes/undo-rules.js';
 import { checkUnchanged } from '../config/staleness.js';
 import { scopes } from '../gate.js';
-import { weightFields } from '../registry/instance-weight-json.js';
+import { type WeightOverride, weightFields } from '../registry/instance-weight-json.js';
 import { instanceNotFound } from '../registry/ownership.js';
 import { setWeightOverride, weightOverrideOf } from '../registry/status-overrides.js';
 import { asJson, type CommandType, isLive } from './command-type.js';
@@ -46,10 +47,11 @@ export const setWeight: CommandType<'setWeight', SetWeightCommand> = {
       if (!entry?.live) return instanceNotFound(command);
       if (weight === undefined) return { kind: 'ok' };
     }
-    const override = weight === undefined ? undefined : { weight, operatorName, setAtMs: String(atMs) };
+    const override: WeightOverride | undefined =
+      weight === undefined ? undefined : { weight, operatorName, setAtMs: String(atMs) };
     setWeightOverride(parts, listed, override);
     const instance = entry?.live ? parseObject(keys.newest(entry).value) : undefined;
-    if (entry && instance) keys.put(key, objectBytes(instance, weightFields(instance, override)), entry.lease);
+    if (entry && instance) keys.put(key, instanceBytes(instance, weightFields(instance, override)), entry.lease);
     keys.commit();
     return { kind: 'ok' };
   },

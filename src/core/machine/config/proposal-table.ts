@@ -174,7 +174,7 @@ export class ProposalTable {
   /** Writes the proposal in the open revision. */
   write(proposal: Proposal): void {
     const { keys } = this;
-    const record = { ...proposal, why: storedAt(this.level(), proposal.why) };
+    const record: Proposal = { ...proposal, why: storedAt(this.level(), proposal.why) };
     this.load(keys.put(proposalKey(proposal), Buffer.from(JSON.stringify(record)), NO_LEASE));
     if (isUnpublished(proposal)) return;
     // Try every possible content key, because the proposal may have had more changes before its layers were merged

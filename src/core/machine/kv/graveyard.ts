@@ -26,7 +26,7 @@ const HORIZON_RECORD = 'grave-horizon';
 const GRAVE_BYTES = 64;
 
 /** Stored as JSON, so the field names are part of the storage format. */
-interface Horizon {
+export interface Horizon {
   /** Deletions before this revision may have no grave. */
   readonly revision: Revision;
   /** The compacted revision when this was written. */

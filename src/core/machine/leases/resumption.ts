@@ -22,7 +22,7 @@ export interface Resumption {
   readonly overloadedAt?: number;
 }
 
-interface Stored {
+export interface ResumptionRecord {
   /** Wall-clock time minus cluster time. */
   readonly offsetMs: number;
   readonly last?: Resumption | undefined;
@@ -46,7 +46,7 @@ const backlogMs = 1_000;
 const maxCalmMs = 15_000;
 
 export class ResumptionTable {
-  private readonly records: RecordMap<Stored>;
+  private readonly records: RecordMap<ResumptionRecord>;
   /** The keys of the agents whose leases have expired without a renewal since the last outage. */
   private readonly unrenewedAgents: RecordMap<Key>;
 

@@ -10,13 +10,13 @@ import type { KeySpace } from '../kv/key-space.js';
 const RECORD = '/quorate/removed-versions' as Key;
 
 /** Stored as JSON, so the field names are part of the storage format. */
-interface Highest {
+export interface HighestVersions {
   readonly document: number;
   readonly settings: number;
 }
 
 export class RemovedVersions {
-  highest: Highest = { document: 0, settings: 0 };
+  highest: HighestVersions = { document: 0, settings: 0 };
 
   constructor(private readonly keys: KeySpace) {}
 
@@ -26,7 +26,7 @@ export class RemovedVersions {
   }
 
   /** Writes the record in the open revision, even if the numbers are not higher. */
-  raise({ document, settings }: Highest): void {
+  raise({ document, settings }: HighestVersions): void {
     this.highest = {
       document: Math.max(document, this.highest.document),
       settings: Math.max(settings, this.highest.settings),
@@ -36,6 +36,6 @@ export class RemovedVersions {
 
   /** Restores the numbers from a snapshot. Called for every key version, in revision order. */
   load({ key, value, deleted }: KeyVersion): void {
-    if (key === RECORD && !deleted) this.highest = decodeJson<Highest>(value);
+    if (key === RECORD && !deleted) this.highest = decodeJson<HighestVersions>(value);
   }
 }

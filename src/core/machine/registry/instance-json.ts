@@ -3,10 +3,11 @@
  */
 
 import type { LeaseId } from '../../../base/ids.js';
-import { isObject, type JsonObject, objectBytes, parseObject } from '../../../base/json/json-object.js';
+import { isObject, parseObject } from '../../../base/json/json-object.js';
 import { since } from '../../../base/levels.js';
 import { conditionOf, type InstanceCondition } from '../../../base/registry/condition.js';
 import { regionOriginKind } from '../../../base/registry/origin.js';
+import { type InstanceFields, instanceBytes } from '../../model/instance.js';
 import { defaultHealth, defaultStatus } from '../../model/instance-status.js';
 import { registeredStatus, type StatusOverride } from './instance-status-json.js';
 import { type WeightOverride, weightFields } from './instance-weight-json.js';
@@ -36,31 +37,31 @@ export interface RegistrationContext extends HealthContext {
   readonly formerLeases: readonly LeaseId[];
 }
 
-function healthOf(instance: JsonObject): unknown {
+function healthOf(instance: InstanceFields): unknown {
   return instance.health ?? defaultHealth;
 }
 
-export function conditionOfJson({ status, health, mark }: JsonObject): InstanceCondition {
+export function conditionOfJson({ status, health, mark }: InstanceFields): InstanceCondition {
   const nameOf = (value: unknown) => (typeof value === 'string' ? value : '');
   return conditionOf({ status: nameOf(status ?? defaultStatus), health: nameOf(health ?? defaultHealth), mark });
 }
 
 /** Returns the region of a remote instance, or undefined for a local one. */
-export function regionOfJson({ origin }: JsonObject): string | undefined {
+export function regionOfJson({ origin }: InstanceFields): string | undefined {
   return isObject(origin) && origin.kind === regionOriginKind ? String(origin.name) : undefined;
 }
 
 /** Registrations have an origin only from feature level `since.origins` on. */
-function isChecked(instance: JsonObject, serviceChecks: boolean): boolean {
+function isChecked(instance: InstanceFields, serviceChecks: boolean): boolean {
   return instance.checks !== undefined || (serviceChecks && instance.origin === undefined);
 }
 
-function hasPassed(instance: JsonObject): boolean {
+function hasPassed(instance: InstanceFields): boolean {
   return instance.health !== 'UNCHECKED' && instance.neverPassed !== true;
 }
 
 /** Returns the `neverPassed` field for an instance that gets this health. */
-function neverPassedField(health: unknown, before: JsonObject | undefined, level: number): JsonObject {
+function neverPassedField(health: unknown, before: InstanceFields | undefined, level: number): InstanceFields {
   if (level < since.instanceConditions) return {};
   return { neverPassed: (health === 'FAILING' && !(before && hasPassed(before))) || undefined };
 }
@@ -72,12 +73,12 @@ function neverPassedField(health: unknown, before: JsonObject | undefined, level
  * @returns the JSON of `instance`, which is changed in place
  */
 export function withInitialState(
-  instance: JsonObject,
-  known: JsonObject | undefined,
+  instance: InstanceFields,
+  known: InstanceFields | undefined,
   context: RegistrationContext,
 ): Uint8Array {
   const { mark: override, weightOverride, formerLeases } = context;
-  return objectBytes(
+  return instanceBytes(
     instance,
     healthFields(instance, known, context, instance.registeredAtMs),
     override === false ? statusSince(instance, known) : registeredStatus(instance, known, override),
@@ -88,12 +89,12 @@ export function withInitialState(
 
 /** Recomputes an instance's health after its stored check results have changed. */
 export function withResults(
-  instance: JsonObject,
-  known: JsonObject | undefined,
+  instance: InstanceFields,
+  known: InstanceFields | undefined,
   context: HealthContext,
   atMs: number,
 ): Uint8Array {
-  return objectBytes(instance, healthFields(instance, known, context, text(atMs)));
+  return instanceBytes(instance, healthFields(instance, known, context, text(atMs)));
 }
 
 /** Returns true if the instance's stored check results make it fail. The service's checks must not override that. */
@@ -102,11 +103,11 @@ export function failsByResults(json: Uint8Array, level: number): boolean {
 }
 
 function healthFields(
-  instance: JsonObject,
-  known: JsonObject | undefined,
+  instance: InstanceFields,
+  known: InstanceFields | undefined,
   context: HealthContext,
   at: unknown,
-): JsonObject {
+): InstanceFields {
   const fields = initialHealth(instance, known, context.serviceChecks, at);
   // Passes from before a node's fault prove nothing: the host is lost, in maintenance, or has restarted.
   const hasNodeFault = isObject(instance.agent) && Boolean(instance.agent.nodeFault);
@@ -115,8 +116,8 @@ function healthFields(
 }
 
 function initialHealth(
-  instance: JsonObject,
-  known: JsonObject | undefined,
+  instance: InstanceFields,
+  known: InstanceFields | undefined,
   serviceChecks: boolean,
   at: unknown,
 ): Omit<Added, 'statusReason' | 'statusChangedAtMs'> {
@@ -144,7 +145,7 @@ function initialHealth(
 }
 
 /** Comparing JSON text is safe here, because the writer sorts the property names. */
-function sameEndpoint(a: JsonObject, b: JsonObject): boolean {
+function sameEndpoint(a: InstanceFields, b: InstanceFields): boolean {
   return (
     a.address === b.address &&
     a.port === b.port &&
@@ -159,8 +160,8 @@ function sameEndpoint(a: JsonObject, b: JsonObject): boolean {
  * Used only below feature level `since.marks`; for later levels, see instance-status-json.ts.
  */
 function statusSince(
-  instance: JsonObject,
-  known: JsonObject | undefined,
+  instance: InstanceFields,
+  known: InstanceFields | undefined,
 ): Pick<Added, 'statusReason' | 'statusChangedAtMs'> {
   if (known === undefined || known.status !== instance.status)
     return { statusReason: undefined, statusChangedAtMs: instance.registeredAtMs };
@@ -179,11 +180,11 @@ export function withStatus(json: Uint8Array, status: string, reason: string, atM
   if (instance === undefined) return undefined;
   const { statusReason: _, statusChangedAtMs, ...rest } = instance;
   const changedAt = instance.status === status ? statusChangedAtMs : text(atMs);
-  return objectBytes({ ...rest, status, statusReason: reason || undefined, statusChangedAtMs: changedAt });
+  return instanceBytes({ ...rest, status, statusReason: reason || undefined, statusChangedAtMs: changedAt });
 }
 
 /** Returns true if the instance's lease has expired and self-preservation is holding it. */
-function isHeld({ lease }: JsonObject): boolean {
+function isHeld({ lease }: InstanceFields): boolean {
   return lease !== undefined;
 }
 
@@ -225,7 +226,7 @@ export function asSuspect(json: Uint8Array, lease: LeaseId, reason: string, atMs
   const instance = parseObject(json);
   if (instance === undefined) return json;
   const held = { ...instance, lease };
-  if (healthOf(held) === 'FAILING') return objectBytes(held);
+  if (healthOf(held) === 'FAILING') return instanceBytes(held);
   const health = level < since.instanceConditions || hasPassed(held) ? 'SUSPECT' : 'FAILING';
   return changedHealth(held, health, reason, atMs, level);
 }
@@ -236,11 +237,17 @@ export function expiredLease(json: Uint8Array): unknown {
 }
 
 /** Returns the leases of the registrations that this one superseded. */
-export function formerLeases(known: JsonObject | undefined): readonly LeaseId[] {
+export function formerLeases(known: InstanceFields | undefined): readonly LeaseId[] {
   return (known?.formerLeases ?? []) as readonly LeaseId[];
 }
 
-function changedHealth(instance: JsonObject, health: string, reason: string, atMs: number, level: number): Uint8Array {
+function changedHealth(
+  instance: InstanceFields,
+  health: string,
+  reason: string,
+  atMs: number,
+  level: number,
+): Uint8Array {
   const {
     health: _,
     healthReason: _reason,
@@ -249,7 +256,7 @@ function changedHealth(instance: JsonObject, health: string, reason: string, atM
     statusChangedAtMs,
     ...rest
   } = instance;
-  return objectBytes({
+  return instanceBytes({
     ...rest,
     health,
     healthReason: reason || undefined,

@@ -4,7 +4,8 @@
  * caller that is neither the owner nor an operator sets the effective status directly, unless the override is worse.
  */
 
-import { type JsonObject, objectBytes, parseObject } from '../../../base/json/json-object.js';
+import { parseObject } from '../../../base/json/json-object.js';
+import { type InstanceFields, instanceBytes } from '../../model/instance.js';
 import { defaultStatus } from '../../model/instance-status.js';
 
 /**
@@ -35,8 +36,8 @@ const bestToWorst: readonly unknown[] = ['UP', 'STARTING', 'DRAINING', 'DOWN'];
  * replaced, its reason and timestamp are kept.
  */
 export function registeredStatus(
-  instance: JsonObject,
-  known: JsonObject | undefined,
+  instance: InstanceFields,
+  known: InstanceFields | undefined,
   override: StatusOverride | undefined,
 ): StatusFields {
   const status = instance.status ?? UP.status;
@@ -57,7 +58,7 @@ export function withReportedStatus(
   const reported = { status, reason: reason || undefined };
   // The end of an evacuation must not undo a status that was set during it.
   const own = by === 'owner' || instance.evacuated ? reported : UP;
-  return objectBytes(instance, resolveStatus(instance, reported, own, statusOverrideIn(instance), String(atMs)));
+  return instanceBytes(instance, resolveStatus(instance, reported, own, statusOverrideIn(instance), String(atMs)));
 }
 
 /**
@@ -72,7 +73,7 @@ export function withStatusOverride(
   const instance = parseObject(json);
   if (instance === undefined) return undefined;
   const own = ownIn(instance);
-  return objectBytes(instance, resolveStatus(instance, own, own, override, String(atMs)));
+  return instanceBytes(instance, resolveStatus(instance, own, own, override, String(atMs)));
 }
 
 /** Like `withStatusOverride`, but flags the instance, and remembers its status whoever has set it. */
@@ -87,10 +88,10 @@ export function withEvacuation(
   const { status = UP.status, statusReason: reason } = instance;
   const own = status === statusOverrideIn(instance)?.status ? ownIn(instance) : { status, reason };
   const fields = resolveStatus(instance, own, own, override, String(atMs));
-  return objectBytes(instance, fields, { evacuated: isEvacuated || undefined });
+  return instanceBytes(instance, fields, { evacuated: isEvacuated || undefined });
 }
 
-function ownIn({ ownStatus, ownStatusReason }: JsonObject): ReportedStatus {
+function ownIn({ ownStatus, ownStatusReason }: InstanceFields): ReportedStatus {
   return ownStatus === undefined ? UP : { status: ownStatus, reason: ownStatusReason };
 }
 
@@ -115,12 +116,12 @@ export function parseStatusOverride(json: Uint8Array): StatusOverride | undefine
   return statusOverrideIn({ mark: parseObject(json) });
 }
 
-function statusOverrideIn({ mark: override }: JsonObject): StatusOverride | undefined {
+function statusOverrideIn({ mark: override }: InstanceFields): StatusOverride | undefined {
   return override as StatusOverride | undefined;
 }
 
 function resolveStatus(
-  before: JsonObject | undefined,
+  before: InstanceFields | undefined,
   reported: ReportedStatus,
   own: ReportedStatus,
   override: StatusOverride | undefined,
@@ -143,7 +144,7 @@ function resolveStatus(
 }
 
 /** Returns the reason that the instance's owner gave, if the owner last reported this same status. */
-function reasonFor(known: JsonObject, status: unknown): unknown {
+function reasonFor(known: InstanceFields, status: unknown): unknown {
   if (known.ownStatus !== undefined || known.mark !== undefined)
     return known.ownStatus === status ? known.ownStatusReason : undefined;
   return known.status === status ? known.statusReason : undefined;

@@ -5,8 +5,9 @@
 import { assert, present } from '../../../base/assert.js';
 import { groupBy } from '../../../base/collections/group-by.js';
 import { type Key, NO_LEASE } from '../../../base/ids.js';
-import { objectBytes, parseObject } from '../../../base/json/json-object.js';
+import { parseObject } from '../../../base/json/json-object.js';
 import { since } from '../../../base/levels.js';
+import { instanceBytes } from '../../model/instance.js';
 import { REGISTRY_ROOT, serviceOf, syncNamespace } from '../../model/registry-keys.js';
 import { grant } from '../leases/grant.js';
 import type { Lease } from '../leases/leases.js';
@@ -34,7 +35,7 @@ export function preserveRemoteInstances(parts: Parts, lease: Lease): void {
     for (const [at, key] of copies.entries()) {
       if (at > 0 && at % bounds.instancesPerRevision === 0) keys.commit();
       const { value } = keys.newest(present(keys.index.get(key), 'a leased key must be in the index'));
-      const flagged = objectBytes(parseObject(value) ?? {}, { heldCopy: true });
+      const flagged = instanceBytes(parseObject(value) ?? {}, { heldCopy: true });
       keys.put(key, asSuspect(flagged, lease.id, reason, wallMs, level), hold.lease.id);
     }
     keys.commit();

@@ -3,8 +3,9 @@
  * attached to one of these leases, the owner's, and lists the others. When the owner stops serving, another takes over.
  */
 import type { Key, LeaseId } from '../../../base/ids.js';
-import { type JsonObject, objectBytes, parseObject } from '../../../base/json/json-object.js';
+import { parseObject } from '../../../base/json/json-object.js';
 import { since } from '../../../base/levels.js';
+import { type InstanceFields, instanceBytes, type Sharer } from '../../model/instance.js';
 import { defaultStatus } from '../../model/instance-status.js';
 import { REGISTRY_ROOT } from '../../model/registry-keys.js';
 import { MAX_SHARERS } from '../bounds.js';
@@ -12,27 +13,15 @@ import type { Lease } from '../leases/leases.js';
 import type { Parts } from '../parts.js';
 import { withReportedStatus } from './instance-status-json.js';
 
-/** One of the registrations that share an instance. */
-export interface Sharer {
-  readonly lease: LeaseId;
-  /** The status that this registration reported. */
-  readonly status: string;
-  /**
-   * The lease's deadline when the registration stopped being the owner. Until the lease is renewed, the registration may
-   * be left over from a process that crashed.
-   */
-  readonly deadline: number;
-}
-
 interface Shared {
   readonly key: Key;
-  readonly instance: JsonObject;
+  readonly instance: InstanceFields;
   /** The registrations whose leases exist: the owner, and then the others from newest to oldest. */
   readonly sharers: readonly Sharer[];
 }
 
 /** Returns the registrations that share a stored instance with its owner. */
-export function otherSharers(instance: JsonObject | undefined): readonly Sharer[] {
+export function otherSharers(instance: InstanceFields | undefined): readonly Sharer[] {
   return (instance?.sharers ?? []) as readonly Sharer[];
 }
 
@@ -116,13 +105,13 @@ function sharedAt({ keys, leases, level }: Parts, key: Key): Shared | undefined 
   return { key, instance, sharers: [owner, ...others] };
 }
 
-function ownStatusOf({ ownStatus }: JsonObject): string {
+function ownStatusOf({ ownStatus }: InstanceFields): string {
   return typeof ownStatus === 'string' ? ownStatus : defaultStatus;
 }
 
 function attach({ keys, wallMs }: Parts, { key, instance, sharers }: Shared, owner: Sharer): void {
   const others = sharers.filter(({ lease }) => lease !== owner.lease);
-  const json = objectBytes(instance, { sharers: others.length > 0 ? others : undefined });
+  const json = instanceBytes(instance, { sharers: others.length > 0 ? others : undefined });
   const restated =
     owner.status === ownStatusOf(instance) ? undefined : withReportedStatus(json, 'owner', owner.status, '', wallMs);
   keys.put(key, restated ?? json, owner.lease);

@@ -76,7 +76,7 @@ export function refillMove(parts: Parts, release: Release, { more, hasCanaries }
 }
 
 function record({ keys }: Parts, release: Release, result: AnalysisResult, move: Move | undefined): void {
-  const stored = move?.keepsTime ? { ...result, movedAt: keys.revision + 1 } : result;
+  const stored: AnalysisResult = move?.keepsTime ? { ...result, movedAt: keys.revision + 1 } : result;
   keys.put(analysisResultKey(release), Buffer.from(JSON.stringify(stored)), NO_LEASE);
   move?.run();
 }

@@ -192,7 +192,7 @@ export class ReleaseTable {
     const result = this.analysisResultOf(release);
     // The memory has the text of the latest failure, and only serves the next round.
     if (!result || (!result.memory && withoutQuote(result.why) === result.why)) return;
-    const erased = { ...result, why: withoutQuote(result.why), memory: undefined };
+    const erased: AnalysisResult = { ...result, why: withoutQuote(result.why), memory: undefined };
     this.keys.put(analysisResultKey(release), Buffer.from(JSON.stringify(erased)), NO_LEASE);
   }
 

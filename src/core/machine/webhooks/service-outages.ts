@@ -11,7 +11,7 @@ import type { Parts } from '../parts.js';
 import { isEvacuation, type ServiceTransition } from '../registry/instance-states.js';
 
 /** Stored as JSON. It distinguishes a recovery from the first instance of a new service. */
-interface Outage {
+export interface Outage {
   /** `{namespace}/{service}` */
   readonly name: string;
   readonly revision: number;

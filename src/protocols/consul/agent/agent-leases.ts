@@ -14,11 +14,14 @@ import type { HttpCall } from '../../../server/http/http-call.js';
 import { agentHeaders, unknownAgentReason } from '../../../wire/agent.js';
 import { agentKey, stoppedKey } from '../names.js';
 
-export interface AgentLease {
-  readonly node: string;
+export interface AgentLeaseRecord {
   readonly address: string;
   /** The hash of the agent's key. */
   readonly sha256: string;
+}
+
+export interface AgentLease extends AgentLeaseRecord {
+  readonly node: string;
   readonly lease: LeaseId;
 }
 
@@ -61,7 +64,11 @@ export function unknownAgent(): Error {
 /** Replaces any earlier lease of the node. */
 export function startAgentLease(txn: RecordTxn, { node, address, sha256 }: Omit<AgentLease, 'lease'>): void {
   endAgentLease(txn, node);
-  txn.put(agentKey(node), JSON.stringify({ address, sha256 }), txn.grant(limits.agentLeaseMs));
+  txn.put(
+    agentKey(node),
+    JSON.stringify({ address, sha256 } satisfies AgentLeaseRecord),
+    txn.grant(limits.agentLeaseMs),
+  );
 }
 
 export function endAgentLease(txn: RecordTxn, node: string): void {

@@ -88,7 +88,7 @@ export function ownerOfInvalidCheck(machine: StateMachine, node: string, id: str
 export function ensureNode(txn: RecordTxn, { name, address }: Pick<NodeRecord, 'name' | 'address'>): NodeRecord {
   const known = nodeIn(txn, name);
   if (known && (known.external || known.address === address)) return known;
-  const node = { ...known, name, address, problem: undefined };
+  const node: NodeRecord = { ...known, name, address, problem: undefined };
   txn.put(nodeKey(name), JSON.stringify(node));
   return node;
 }

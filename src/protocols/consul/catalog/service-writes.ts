@@ -1,6 +1,8 @@
 /** Registers and deregisters Consul's services as instances of the registry, together with their index records. */
+
 import { type Key, NO_LEASE } from '../../../base/ids.js';
 import { faultOfChecks } from '../../../core/machine/registry/reported-health.js';
+import type { AgentRecord } from '../../../core/model/agent-record.js';
 import { type CheckRecord, consulWeightUnit, type NodeRecord, nodeKey } from '../../../core/model/agent-record.js';
 import { instanceJson } from '../../../core/model/instance.js';
 import { instanceKey } from '../../../core/model/registry-keys.js';
@@ -68,7 +70,7 @@ export function registerService(
   checkGrowth('service', known && sized(known.json), { ...agent, checks: all, meta }, maxBytes);
   const nodeFault = faultOfChecks(ensureNode(txn, { name: node, address }).checks);
   if (known && known.key !== key) deregisterAndEndMaintenance(txn, known.key);
-  txn.register(key, instanceJson(instance, now, { agent: { ...agent, checks: all, nodeFault } }));
+  txn.register(key, instanceJson(instance, now, { agent: { ...agent, checks: all, nodeFault } satisfies AgentRecord }));
   const before = { owner: known?.key ?? key, checks: known?.json.agent.checks ?? [] };
   reconcileChecks(txn, node, before, { owner: key, checks: all }, now);
   if (known && !indexed?.isValid) deleteStrayIndexes(txn, known, all);

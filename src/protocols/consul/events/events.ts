@@ -16,7 +16,7 @@ import type { ConsulRequest } from '../http/request.js';
 import { serveBlockingQuery } from '../queries/blocking.js';
 import { filteredQuery } from '../queries/filtered.js';
 import type { Endpoints } from '../router.js';
-import { compileFilters, type EventPatterns, eventNumber, parseEvent } from './event-record.js';
+import { compileFilters, type EventPatterns, type EventRecord, eventNumber, parseEvent } from './event-record.js';
 
 export const eventEndpoints: Endpoints = { 'event/fire/': { PUT: onFire }, 'event/list': { GET: onList } };
 
@@ -36,7 +36,7 @@ function onFire(request: ConsulRequest): void {
   request.call.require(entireCatalog(request, 'manage'));
   const { name, body } = request;
   if (name === '') throw consulError(400, 'Missing name');
-  const sent = {
+  const sent: Omit<EventRecord, 'LTime'> = {
     ID: randomUUID(),
     Name: name,
     Payload: body.length > 0 ? body.toString('base64') : null,
@@ -54,7 +54,10 @@ function onFire(request: ConsulRequest): void {
       const events = recordsIn(txn.machine, all);
       const number = Math.max(0, ...events.map(eventNumber)) + 1;
       for (const { key } of events.slice(0, Math.max(0, events.length + 1 - maxEvents))) txn.delete(key);
-      txn.put(`${eventRoot}${String(number).padStart(digits, '0')}` as Key, JSON.stringify({ ...sent, LTime: number }));
+      txn.put(
+        `${eventRoot}${String(number).padStart(digits, '0')}` as Key,
+        JSON.stringify({ ...sent, LTime: number } satisfies EventRecord),
+      );
     },
     // As in Consul, the response to firing an event has no Lamport time yet.
     () => request.reply({ ...sent, LTime: 0 }),

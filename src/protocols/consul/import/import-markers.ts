@@ -18,6 +18,12 @@ import { nodeAndId } from '../names.js';
 
 export type Marker = 'copy' | 'moved';
 
+export interface NodeMarker {
+  readonly moved: boolean;
+}
+
+export type ServiceMarker = { readonly service: string; readonly hosts: readonly string[] } | { readonly moved: true };
+
 export const nodeMarkerRoot = `${consulRoot}import/node/` as Key;
 export const serviceMarkerRoot = `${consulRoot}import/service/` as Key;
 /**
@@ -50,7 +56,7 @@ export function isCopiedOwner(machine: StateMachine, owner: Owner): boolean {
 
 export function markNode(txn: RecordTxn, node: string, marker: Marker): void {
   if (markerOf(txn.get(nodeMarkerKey(node))) !== marker)
-    txn.put(nodeMarkerKey(node), JSON.stringify({ moved: marker === 'moved' }));
+    txn.put(nodeMarkerKey(node), JSON.stringify({ moved: marker === 'moved' } satisfies NodeMarker));
 }
 
 export function markServiceCopied(
@@ -61,13 +67,13 @@ export function markServiceCopied(
   hosts: readonly string[],
 ): void {
   unmarkService(txn, node, id);
-  txn.put(serviceMarkerKey(node, id), JSON.stringify({ service, hosts }));
+  txn.put(serviceMarkerKey(node, id), JSON.stringify({ service, hosts } satisfies ServiceMarker));
   for (const key of hostKeys(node, id, service, hosts)) txn.put(key, '');
 }
 
 export function markServiceMoved(txn: RecordTxn, node: string, id: string): void {
   unmarkService(txn, node, id);
-  txn.put(serviceMarkerKey(node, id), JSON.stringify({ moved: true }));
+  txn.put(serviceMarkerKey(node, id), JSON.stringify({ moved: true } satisfies ServiceMarker));
 }
 
 export function unmarkService(txn: RecordTxn, node: string, id: string): void {

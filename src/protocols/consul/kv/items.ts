@@ -189,7 +189,8 @@ export class Items {
     const record = companionKey(itemRoot, key);
     // The record expires with its key. At older feature levels, only administrators could then renew the session.
     const recordLease = this.txn.machine.level >= since.leasedItems ? lease : NO_LEASE;
-    if (flags !== '0' || lockIndex > 0) this.txn.put(record, JSON.stringify({ flags, lockIndex }), recordLease);
+    if (flags !== '0' || lockIndex > 0)
+      this.txn.put(record, JSON.stringify({ flags, lockIndex } satisfies ItemRecord), recordLease);
     else this.txn.delete(record);
   }
 }

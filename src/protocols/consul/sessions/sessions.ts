@@ -112,7 +112,11 @@ export function createSession(
   const { id, node, lockDelayMs } = session;
   const delayMs = Math.min(lockDelayMs, maxDelayMs);
   const lease = txn.grant(leaseMs);
-  const record = { ...session, lease, delayLease: delayMs > 0 ? txn.grant(leaseMs + delayMs) : NO_LEASE };
+  const record: SessionRecord = {
+    ...session,
+    lease,
+    delayLease: delayMs > 0 ? txn.grant(leaseMs + delayMs) : NO_LEASE,
+  };
   txn.put(sessionKey(id), JSON.stringify(record), lease);
   if (delayMs > 0) txn.put(claimKey(id), '', record.delayLease);
   if (dependsOnChecks(record)) txn.put(`${dependentsOn(node).key}${id}` as Key, '', lease);

@@ -12,6 +12,7 @@ import {
   DIRECTORY_LOCK_ROOT,
   DIRECTORY_ROOT,
   type DirectoryLock,
+  type DirectoryRecord,
   isTenantKind,
   namespaceOfResource,
   ownerKey,
@@ -133,7 +134,18 @@ function updateRecord(txn: RecordTxn, call: Access, request: wire.UpdateDirector
   const before = parseDirectoryRecord(stored?.value);
   const { hash, timeMs, repository, branch, path } = request.commit ?? before;
   const settledRevision = Math.min(request.settledRevision, txn.machine.revision) || before.settledRevision;
-  txn.put(key, JSON.stringify({ hash, timeMs, repository, branch, path, settledRevision, prunedIn: before.prunedIn }));
+  txn.put(
+    key,
+    JSON.stringify({
+      hash,
+      timeMs,
+      repository,
+      branch,
+      path,
+      settledRevision,
+      prunedIn: before.prunedIn,
+    } satisfies DirectoryRecord),
+  );
 }
 
 /** Links the record to a namespace, because afterward no ownership record may be left to do that. */
@@ -142,7 +154,8 @@ function recordPruning(txn: RecordTxn, { name, disown }: wire.UpdateDirectoryReq
   const owned = disown.filter((each) => ownerOf(txn.machine, each) === name);
   const prunedIn = owned.map(namespaceOfResource).findLast((each) => each !== undefined);
   const stored = prunedIn && txn.get(key);
-  if (stored) txn.put(key, JSON.stringify({ ...parseDirectoryRecord(stored.value), prunedIn }));
+  if (stored)
+    txn.put(key, JSON.stringify({ ...parseDirectoryRecord(stored.value), prunedIn } satisfies DirectoryRecord));
 }
 
 function commit(call: UpdateCall, plan: (txn: RecordTxn) => void): void {

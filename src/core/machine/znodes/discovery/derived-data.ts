@@ -34,6 +34,24 @@ export function digestOf({ address, port, ports, zone, version, metadata, regist
   return sha256(JSON.stringify([address, port, ports, zone, version, metadata, registeredAtMs])).slice(0, 16);
 }
 
+/** The data of a derived znode, in the format of Curator's service discovery. */
+export interface CuratorInstance {
+  readonly name: string;
+  readonly id: string;
+  readonly address: string;
+  readonly port: number;
+  readonly sslPort: number | null;
+  readonly payload: {
+    readonly '@class': string;
+    readonly id: string;
+    readonly name: string;
+    readonly metadata: JsonObject;
+  } | null;
+  readonly registrationTimeUTC: number;
+  readonly serviceType: 'DYNAMIC';
+  readonly uriSpec: { readonly parts: readonly { readonly value: string; readonly variable: boolean }[] };
+}
+
 export function derivedData(path: Key, format: PayloadFormat, instance: JsonObject): Uint8Array {
   const { service: name, id } = serviceAndIdOf(path);
   const address = withoutBrackets(String(instance.address));
@@ -54,7 +72,7 @@ export function derivedData(path: Key, format: PayloadFormat, instance: JsonObje
       registrationTimeUTC: integerOf(Number(instance.registeredAtMs)) ?? 0,
       serviceType: 'DYNAMIC',
       uriSpec: uriSpecOf(address, sslPort !== null),
-    }),
+    } satisfies CuratorInstance),
   );
 }
 
@@ -64,7 +82,7 @@ function metadataOf({ zone, version, metadata }: JsonObject): JsonObject {
   return Object.fromEntries(entries.filter(([, value]) => typeof value === 'string'));
 }
 
-function uriSpecOf(address: string, isSecure: boolean) {
+function uriSpecOf(address: string, isSecure: boolean): CuratorInstance['uriSpec'] {
   const [open, close] = address.includes(':') ? ['://[', ']:'] : ['://', ':'];
   const parts = ['scheme', open, 'address', close, isSecure ? 'ssl-port' : 'port'];
   return { parts: parts.map((value, at) => ({ value, variable: at % 2 === 0 })) };
