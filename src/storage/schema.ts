@@ -9,7 +9,7 @@
  *   M <gen u32> n <path>                  a znode's metadata
  *   M <gen u32> o <member u64>            a member's last applied sequence number
  *   M <gen u32> r <request id, UTF-8>     a request's cached outcome
- *   M <gen u32> u <name, UTF-8>           a named record: a user, role, token, quota, webhook or the like
+ *   M <gen u32> u <name, UTF-8>           a named record, as JSON (docs/reference/stored-formats.md lists them)
  *   M <gen u32> v <revision u64><sub u32> a key version
  *   S <gen u32>                           the start of the log
  *   b                                     the boot counter

@@ -55,7 +55,7 @@ function importsOf(code: string): Import[] {
 }
 
 /** Removes comments and leaves strings and templates intact. */
-function withoutComments(text: string): string {
+export function withoutComments(text: string): string {
   return text.replace(
     /(\/\/[^\n]*|\/\*[\s\S]*?\*\/)|('(?:[^'\\\n]|\\.)*'|"(?:[^"\\\n]|\\.)*"|`(?:[^`\\]|\\[\s\S])*`|(?<=[=(,:[!&|?{};\n]\s*)\/(?![*/])(?:[^/\\\n[]|\\.|\[(?:[^\]\\\n]|\\.)*\])+\/)/g,
     (_match, _comment, literal: string | undefined) => literal ?? '',

@@ -2,6 +2,7 @@
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
+import { releaseProblems } from '../formats/listing.js';
 import { condaPrefix } from '../installed.mjs';
 import { type Artifact, artifacts, run } from './artifacts.js';
 import { buildRelease, directoryProblems, toolProblems } from './release.js';
@@ -40,6 +41,7 @@ function main(): void {
   const problems = [
     ...versionProblems(root),
     ...tags.flatMap((tag) => tagProblems(root, tag)),
+    ...(tags.length > 0 ? releaseProblems(root, versionOf(root)) : []),
     ...directoryProblems(directory),
     ...toolProblems(artifacts),
   ];

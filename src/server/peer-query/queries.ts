@@ -1,7 +1,7 @@
 /**
  * The JSON peer queries that members send each other, for client requests and canary analysis. The querying member has
  * already checked the caller's permissions. Changing these types requires a new feature level, except to add
- * a field that older members can ignore.
+ * a field that older members can ignore. `npm test` compares them with the last release (src/member/formats.ts).
  */
 
 import type { SeenCredentials } from '../../base/conditions/credentials.js';
