@@ -7,7 +7,7 @@ import type { ContentTypes } from './config/content-types.js';
 import type { DocumentVersions } from './config/document-versions.js';
 import type { ProposalTable } from './config/proposal-table.js';
 import type { ConfigRules } from './config/rules.js';
-import type { SecretView } from './config/secret-view.js';
+import type { SecretTable } from './config/secret-table.js';
 import type { EntryState } from './entry-state.js';
 import type { EraTable } from './era.js';
 import type { Compaction } from './kv/compaction.js';
@@ -36,7 +36,7 @@ export interface Parts extends EntryState {
   readonly services: ServiceTable;
   readonly instances: InstanceStates;
   readonly rules: ConfigRules;
-  readonly secrets: SecretView;
+  readonly secrets: SecretTable;
   readonly compaction: Compaction;
   readonly auth: AuthTable;
   readonly quotas: QuotaTable;

@@ -53,7 +53,7 @@ import { ProposalTable } from './config/proposal-table.js';
 import { checkPublication } from './config/publication.js';
 import { holdRevivedProposals } from './config/revived-proposals.js';
 import { ConfigRules } from './config/rules.js';
-import { SecretView } from './config/secret-view.js';
+import { SecretTable } from './config/secret-table.js';
 import { RequestDeduplication } from './deduplication.js';
 import { newEntryState, noRequest } from './entry-state.js';
 import { EraTable } from './era.js';
@@ -62,7 +62,6 @@ import { type FootprintCounts, historyBytesOf, memoryOf } from './footprint.js';
 import { checkScope, scopes } from './gate.js';
 import type { Growth } from './growth.js';
 import { Compaction } from './kv/compaction.js';
-import type { Graveyard } from './kv/graveyard.js';
 import { Journal } from './kv/journal.js';
 import { KeySpace } from './kv/key-space.js';
 import { checkRevision, keysChangedIn, keysOf, lastChangeIn, rangeOf } from './kv/range.js';
@@ -71,12 +70,10 @@ import { type Resumption, ResumptionTable } from './leases/resumption.js';
 import { RemovedVersions } from './namespaces/removed-versions.js';
 import { OriginTable } from './origins.js';
 import type { Parts } from './parts.js';
-import type { HistoryFloors } from './quotas/history-floors.js';
 import { QuotaTable } from './quotas/table.js';
-import type { UsageTable } from './quotas/usage-table.js';
 import { hasSuspendedEvacuation } from './registry/evacuating.js';
 import { InstanceStates } from './registry/instance-states.js';
-import { type ServiceState, ServiceTable } from './registry/services.js';
+import { ServiceTable } from './registry/services.js';
 import { type OnLostHost, replacedOnLostHosts } from './registry/unrenewed.js';
 import { checkRelease } from './releases/releasing.js';
 import { pauseRevivedReleases } from './releases/revived.js';
@@ -101,7 +98,24 @@ import type {
   VersionRef,
   Write,
 } from './types.js';
-import { WebhookTable, type WebhookView } from './webhooks/table.js';
+import type {
+  AuthView,
+  ContentTypesView,
+  DocumentsView,
+  FloorsView,
+  GraveyardView,
+  LeaseView,
+  ProposalsView,
+  QuotasView,
+  ReleasesView,
+  RulesView,
+  SecretsView,
+  ServiceView,
+  UsageView,
+  WebhooksView,
+  ZnodesView,
+} from './views.js';
+import { WebhookTable } from './webhooks/table.js';
 import { Discovery } from './znodes/discovery/discovery.js';
 import { bytesToAddPaths } from './znodes/discovery/growth.js';
 import { ZnodeTree } from './znodes/tree.js';
@@ -125,8 +139,6 @@ export interface StateMachineOptions {
 
 export class StateMachine {
   private readonly journal = new Journal();
-  /** Users, roles and tokens. Read-only outside the state machine. */
-  readonly auth = new AuthTable(this.journal);
   private readonly deduplication: RequestDeduplication;
   private readonly bulk: BulkStreams;
   private readonly origins = new OriginTable(this.journal);
@@ -153,6 +165,7 @@ export class StateMachine {
     this.keys = new KeySpace(options.reader, options.cacheBytes, leases, services, this.journal);
     this.compaction = new Compaction(this.keys, this.journal, bounds, level);
     this.bulk = new BulkStreams(this.keys, this.journal, bounds, isFair);
+    const auth = new AuthTable(this.journal);
     const era = new EraTable(this.journal);
     const removedVersions = new RemovedVersions(this.keys);
     const documents = new DocumentVersions(this.keys, era, removedVersions, level, entry);
@@ -164,15 +177,15 @@ export class StateMachine {
       leases,
       services,
       instances: new InstanceStates(this.keys, level),
-      secrets: new SecretView(this.keys, documents),
+      secrets: new SecretTable(this.keys, documents),
       compaction: this.compaction,
       documents,
       contentTypes: new ContentTypes(() => this.parts),
       removedVersions,
       releases: new ReleaseTable(this.keys, documents, level),
       proposals,
-      auth: this.auth,
-      quotas: new QuotaTable(this.journal, this.auth, this.keys.usage, leases, proposals),
+      auth,
+      quotas: new QuotaTable(this.journal, auth, this.keys.usage, leases, proposals),
       webhooks: new WebhookTable(this.journal, bounds, () => this.parts),
       resumption: new ResumptionTable(this.journal),
       era,
@@ -197,11 +210,11 @@ export class StateMachine {
     return this.keys.compactedRevision;
   }
   /** The tenants that are compacted further than the cluster. */
-  get floors(): Pick<HistoryFloors, 'get' | 'all'> {
+  get floors(): FloorsView {
     return this.keys.floors;
   }
   /** The deletions that compactions have removed. */
-  get graveyard(): Pick<Graveyard, 'horizon' | 'lastDeletionIn' | 'lastRelease'> {
+  get graveyard(): GraveyardView {
     return this.compaction.graveyard;
   }
   /** The cluster's feature level (base/levels.ts). */
@@ -221,11 +234,11 @@ export class StateMachine {
   }
   /** The accounted memory of the state in bytes. It is the same on all members (footprint.ts). */
   get memoryBytes(): number {
-    return memoryOf(this.footprintCounts) + this.znodes.memoryBytes;
+    return memoryOf(this.footprintCounts) + this.parts.znodes.memoryBytes;
   }
   /** The memory of large records, in addition to memoryBytes (surcharge.ts). */
   get surchargeBytes(): number {
-    return this.keys.surcharges.total + this.auth.surchargeBytes;
+    return this.keys.surcharges.total + this.parts.auth.surchargeBytes;
   }
   get historyBytes(): number {
     return historyBytesOf(this.footprintCounts);
@@ -235,46 +248,39 @@ export class StateMachine {
     const { size: keys, live, characters, older } = this.keys.index;
     return { keys, live, characters, older, leases: leases.size, leased: leases.keys, instances: services.listed };
   }
-  /** The canary releases. Read-only outside the state machine. Revisions passed to it must not be compacted. */
-  get releases(): ReleaseTable {
+  /** Users, roles and tokens. */
+  get auth(): AuthView {
+    return this.parts.auth;
+  }
+  /** The canary releases. Revisions passed to it must not be compacted. */
+  get releases(): ReleasesView {
     return this.parts.releases;
   }
-  get proposals(): Omit<ProposalTable, 'write' | 'writeContent' | 'removeAll' | 'load'> {
+  get proposals(): ProposalsView {
     return this.parts.proposals;
   }
-  get documents(): Omit<
-    DocumentVersions,
-    | 'inheritFloor'
-    | 'added'
-    | 'addedLayers'
-    | 'released'
-    | 'pruned'
-    | 'purged'
-    | 'forgetNamespace'
-    | 'load'
-    | 'finishLoad'
-  > {
+  get documents(): DocumentsView {
     return this.parts.documents;
   }
 
-  get contentTypes(): Pick<ContentTypes, 'of'> {
+  get contentTypes(): ContentTypesView {
     return this.parts.contentTypes;
   }
-  get rules(): Omit<ConfigRules, 'write' | 'load'> {
+  get rules(): RulesView {
     return this.parts.rules;
   }
   /** The tenant quotas, and the usage of each owner. */
-  get quotas(): Omit<QuotaTable, 'set' | 'delete' | 'load'> {
+  get quotas(): QuotasView {
     return this.parts.quotas;
   }
-  get webhooks(): Readonly<WebhookView> {
+  get webhooks(): WebhooksView {
     return this.parts.webhooks;
   }
   get changeLog(): Readonly<ChangeLogView> {
     return this.log;
   }
-  /** Storage usage by namespace and by first path segment. Read-only outside the state machine. */
-  get usage(): Pick<UsageTable, 'namespaces' | 'segments' | 'pathBytes' | 'totalBytes'> {
+  /** Storage usage by namespace and by first path segment. */
+  get usage(): UsageView {
     return this.keys.usage;
   }
 
@@ -283,11 +289,11 @@ export class StateMachine {
     return this.keys.surcharges.all;
   }
 
-  get allLeases(): LeaseTable['all'] {
+  get allLeases(): Iterable<LeaseView> {
     return this.parts.leases.all;
   }
-  /** The ZooKeeper tree. Read-only outside the state machine. */
-  get znodes(): ZnodeTree {
+  /** The ZooKeeper tree. */
+  get znodes(): ZnodesView {
     return this.parts.znodes;
   }
   /** The entries of `zookeeper.discovery` that are in effect. */
@@ -297,7 +303,7 @@ export class StateMachine {
   get clock(): Parts['clock'] {
     return this.parts.clock;
   }
-  get secrets(): SecretView {
+  get secrets(): SecretsView {
     return this.parts.secrets;
   }
   get appliedIndex(): Index {
@@ -320,7 +326,7 @@ export class StateMachine {
         if (record.lease !== undefined) this.parts.leases.load(record.id, record.lease);
         return;
       case 'znode':
-        if (record.record !== undefined) this.znodes.records.load(record.path, record.record);
+        if (record.record !== undefined) this.parts.znodes.records.load(record.path, record.record);
         return;
       case 'request':
         if (record.record !== undefined) this.deduplication.load(record.id, record.record);
@@ -335,7 +341,7 @@ export class StateMachine {
           this.log.load(record.name, record.json);
           return;
         }
-        this.auth.load(record.name, record.json);
+        this.parts.auth.load(record.name, record.json);
         this.parts.quotas.load(record.name, record.json);
         this.keys.floors.load(record.name, record.json);
         this.compaction.graveyard.load(record.name, record.json);
@@ -355,7 +361,7 @@ export class StateMachine {
   finishLoad(meta: StateMachineMeta | undefined): void {
     if (meta !== undefined) this.raiseLevel(meta.level);
     this.deduplication.finishLoad();
-    this.znodes.finishLoad();
+    this.parts.znodes.finishLoad();
     this.parts.documents.finishLoad();
     this.parts.releases.finishLoad();
     this.bulk.finishLoad();
@@ -695,10 +701,7 @@ export class StateMachine {
   }
 
   /** Returns a service's instance counts and settings, or undefined if the service has no state. */
-  service(
-    namespace: string,
-    name: string,
-  ): Pick<ServiceState, 'listed' | 'local' | 'isCoveredRemotely' | 'suspects' | 'ended' | 'settings'> | undefined {
+  service(namespace: string, name: string): ServiceView | undefined {
     return this.parts.services.get(`${namespace}/${name}`);
   }
 
@@ -743,7 +746,7 @@ export class StateMachine {
 
   /** When the next lease or znode expires. */
   get nextDeadline(): ClusterTime | undefined {
-    const [lease, znode] = [this.parts.leases.next, this.znodes.next];
+    const [lease, znode] = [this.parts.leases.next, this.parts.znodes.next];
     return (znode && !(lease && lease.deadline < znode.deadline) ? znode : lease)?.deadline;
   }
 

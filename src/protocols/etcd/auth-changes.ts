@@ -2,9 +2,9 @@
 
 import { QuorateError } from '../../base/errors.js';
 import { limits } from '../../base/limits.js';
-import type { AuthTable } from '../../core/machine/auth/table.js';
 import type { AuthChange } from '../../core/machine/commands/change-auth.js';
 import type { StateMachine } from '../../core/machine/state-machine.js';
+import type { AuthView } from '../../core/machine/views.js';
 import { grantOf } from '../../core/model/etcd-permission.js';
 import { type NamedGrant, need } from '../../core/model/grant.js';
 import { grantText } from '../../core/model/grant-text.js';
@@ -53,7 +53,7 @@ type Plan = (AuthChange & { readonly password?: string | undefined }) | undefine
  * no-op needs neither a password hash nor the `users` feature level.
  */
 function changing<Req>(
-  plan: (auth: AuthTable, request: Req) => Plan,
+  plan: (auth: AuthView, request: Req) => Plan,
 ): (request: Req, call: UnaryCall<AuthEnableResponseIn>) => void {
   return (request, call) => {
     call.require(need.admin);
@@ -80,18 +80,18 @@ export function readUsers<Res extends object>(call: UnaryCall<Res>, read: (machi
   else proceed();
 }
 
-function enable(auth: AuthTable): Plan {
+function enable(auth: AuthView): Plan {
   if (auth.enabled) return undefined;
   const root = auth.users.get(ROOT_USER);
   if (!root?.roles.includes(ROOT_ROLE)) throw etcdError(root ? 'RootRoleNotExist' : 'RootUserNotExist');
   return { action: 'enable', signingKey: newSigningKey() };
 }
 
-function disable(auth: AuthTable): Plan {
+function disable(auth: AuthView): Plan {
   return auth.enabled ? { action: 'disable' } : undefined;
 }
 
-function addUser(auth: AuthTable, request: AuthUserAddRequest): Plan {
+function addUser(auth: AuthView, request: AuthUserAddRequest): Plan {
   const { name, options } = request;
   if (name === '') throw etcdError('UserEmpty');
   if (auth.users.get(name)) throw etcdError('UserAlreadyExist');
@@ -102,11 +102,11 @@ function addUser(auth: AuthTable, request: AuthUserAddRequest): Plan {
   };
 }
 
-function deleteUser(auth: AuthTable, { name }: AuthUserDeleteRequest): Plan {
+function deleteUser(auth: AuthView, { name }: AuthUserDeleteRequest): Plan {
   return { action: 'deleteUser', user: userNamed(auth, name).name };
 }
 
-function changePassword(auth: AuthTable, request: AuthUserChangePasswordRequest): Plan {
+function changePassword(auth: AuthView, request: AuthUserChangePasswordRequest): Plan {
   return { action: 'setPassword', user: userNamed(auth, request.name).name, password: passwordOf(request) };
 }
 
@@ -119,27 +119,27 @@ function passwordOf({ password, hashedPassword }: AuthUserChangePasswordRequest)
   return password || undefined;
 }
 
-function grantRole(auth: AuthTable, { user, role }: AuthUserGrantRoleRequest): Plan {
+function grantRole(auth: AuthView, { user, role }: AuthUserGrantRoleRequest): Plan {
   if (userNamed(auth, user).roles.includes(role)) return undefined;
   return { action: 'grantRole', user, role: role === ROOT_ROLE ? role : roleNamed(auth, role).name };
 }
 
-function revokeRole(auth: AuthTable, { name, role }: AuthUserRevokeRoleRequest): Plan {
+function revokeRole(auth: AuthView, { name, role }: AuthUserRevokeRoleRequest): Plan {
   if (!userNamed(auth, name).roles.includes(role)) throw etcdError('RoleNotGranted');
   return { action: 'revokeRole', user: name, role };
 }
 
-function addRole(_auth: AuthTable, { name }: AuthRoleAddRequest): Plan {
+function addRole(_auth: AuthView, { name }: AuthRoleAddRequest): Plan {
   if (name === '') throw etcdError('RoleEmpty');
   return { action: 'addRole', role: checkAuthName(name, 'role'), grants: [] };
 }
 
-function deleteRole(auth: AuthTable, { role }: AuthRoleDeleteRequest): Plan {
+function deleteRole(auth: AuthView, { role }: AuthRoleDeleteRequest): Plan {
   if (auth.enabled && role === ROOT_ROLE) throw etcdError('InvalidAuthMgmt');
   return { action: 'deleteRole', role: roleNamed(auth, role).name };
 }
 
-function grantPermission(auth: AuthTable, { name, perm }: AuthRoleGrantPermissionRequest): Plan {
+function grantPermission(auth: AuthView, { name, perm }: AuthRoleGrantPermissionRequest): Plan {
   if (!perm) throw etcdError('PermissionNotGiven');
   const grant = grantOf(perm);
   if (!grant) throw etcdError('InvalidAuthMgmt');
@@ -157,7 +157,7 @@ function grantPermission(auth: AuthTable, { name, perm }: AuthRoleGrantPermissio
   return { action: 'addGrants', role, grants: [grant], anyVerb: true };
 }
 
-function revokePermission(auth: AuthTable, { role, key, range_end }: AuthRoleRevokePermissionRequest): Plan {
+function revokePermission(auth: AuthView, { role, key, range_end }: AuthRoleRevokePermissionRequest): Plan {
   const { name } = roleNamed(auth, role);
   const grant = grantOf({ permType: 0, key, range_end });
   if (!grant || isLonger(grant, limits.roleGrantBytes)) throw etcdError('PermissionNotGranted');
@@ -170,14 +170,14 @@ function isLonger(grant: NamedGrant, maxLength: number): boolean {
 }
 
 /** @throws QuorateError UserNotFound */
-export function userNamed(auth: AuthTable, name: string): User {
+export function userNamed(auth: AuthView, name: string): User {
   const user = auth.users.get(name);
   if (!user) throw etcdError('UserNotFound');
   return user;
 }
 
 /** @throws QuorateError RoleNotFound */
-export function roleNamed(auth: AuthTable, name: string): Role {
+export function roleNamed(auth: AuthView, name: string): Role {
   const role = auth.roles.get(name);
   if (!role) throw etcdError('RoleNotFound');
   return role;

@@ -2,7 +2,7 @@
  * The `etcdserverpb.Auth` methods for authenticating and reading. Users and roles are shared with all other protocols.
  */
 import { ANONYMOUS } from '../../base/ids.js';
-import type { AuthTable } from '../../core/machine/auth/table.js';
+import type { AuthView } from '../../core/machine/views.js';
 import { permissionsOf, rootPermission } from '../../core/model/etcd-permission.js';
 import { need } from '../../core/model/grant.js';
 import { ROOT_ROLE, type User } from '../../core/model/users.js';
@@ -61,7 +61,7 @@ function onAuthenticate({ name, password }: AuthenticateRequest, call: UnaryCall
   });
 }
 
-function read<Res extends object>(call: UnaryCall<Res>, response: (auth: AuthTable) => NoInfer<Res>): void {
+function read<Res extends object>(call: UnaryCall<Res>, response: (auth: AuthView) => NoInfer<Res>): void {
   readUsers(call, ({ auth, revision }) =>
     call.reply({ header: etcdHeader(call.replica, revision), ...response(auth) }),
   );
@@ -71,7 +71,7 @@ function read<Res extends object>(call: UnaryCall<Res>, response: (auth: AuthTab
 function readOwn<Res extends object>(
   call: UnaryCall<Res>,
   isOwn: (user: User) => boolean,
-  response: (auth: AuthTable) => NoInfer<Res>,
+  response: (auth: AuthView) => NoInfer<Res>,
 ): void {
   call.require(need.status);
   read(call, (auth) => {

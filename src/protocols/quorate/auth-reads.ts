@@ -5,7 +5,7 @@ import { QuorateError } from '../../base/errors.js';
 import { ANONYMOUS } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
 import { wallNow } from '../../base/wall-clock.js';
-import type { AuthTable } from '../../core/machine/auth/table.js';
+import type { AuthView } from '../../core/machine/views.js';
 import { effectiveGrants } from '../../core/model/effective-grants.js';
 import { type Grant, need } from '../../core/model/grant.js';
 import { grantText, parseGrant } from '../../core/model/grant-text.js';
@@ -152,11 +152,11 @@ export function onWhoCan(request: WhoCanRequest, call: UnaryCall<WhoCanResponseI
   });
 }
 
-function roleView(auth: AuthTable, name: string): AuthRoleIn {
+function roleView(auth: AuthView, name: string): AuthRoleIn {
   return { name, grants: auth.grantsOf([name]).map(grantText) };
 }
 
-export function tokenView(auth: AuthTable, token: Token): AuthTokenIn {
+export function tokenView(auth: AuthView, token: Token): AuthTokenIn {
   const { id, user, name, grants, expiresAtMs, rule, derived } = token;
   // The time 0 shows the permissions of an expired token, too.
   const permissions = effectiveGrants(auth.permissionsOf(id, 0) ?? Permissions.none, [
@@ -170,6 +170,6 @@ export function tokenView(auth: AuthTable, token: Token): AuthTokenIn {
   return { user, name, grants: grants.map(grantText), expiresAtMs, permissions, expiring, ...origin, ...created };
 }
 
-function grantsOfUser(auth: AuthTable, user: string): readonly Grant[] {
+function grantsOfUser(auth: AuthView, user: string): readonly Grant[] {
   return auth.grantsOf([...(auth.users.get(user)?.roles ?? []), ANONYMOUS_ROLE]);
 }

@@ -6,8 +6,8 @@
 import type { Key } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
 import { prefixEnd } from '../../base/ranges.js';
+import type { ZnodesView } from '../../core/machine/views.js';
 import { instanceZnodeOf } from '../../core/machine/znodes/discovery/paths.js';
-import type { ZnodeTree } from '../../core/machine/znodes/tree.js';
 import { need, type RequiredPermission } from '../../core/model/grant.js';
 import { statOf, type Znode, ZnodeCode } from '../../core/model/znode.js';
 import { type AclEntry, Permission, permits, READ_ONLY_ACL } from '../../core/model/znode-acl.js';
@@ -69,7 +69,7 @@ class NodeRead implements Read {
     private readonly listed?: Map<Key, readonly Key[]>,
   ) {}
 
-  private get tree(): ZnodeTree {
+  private get tree(): ZnodesView {
     return this.client.credentials.caller.machine.znodes;
   }
 
@@ -154,14 +154,14 @@ function masked(entry: AclEntry): AclEntry {
   return entry.scheme === 'digest' ? { ...entry, id: `${nameIn(entry.id)}:x` } : entry;
 }
 
-function descendants(tree: ZnodeTree, path: Key): number {
+function descendants(tree: ZnodesView, path: Key): number {
   if (path === ROOT) return tree.children.size;
   let count = 0;
   for (const child of tree.children.of(path)) count += 1 + descendants(tree, child);
   return count;
 }
 
-function hiddenBelow(tree: ZnodeTree, path: Key): number {
+function hiddenBelow(tree: ZnodesView, path: Key): number {
   let count = 0;
   for (const [parent, hidden] of tree.records.links.hidden)
     if (childPrefix(parent).startsWith(childPrefix(path))) count += hidden;

@@ -11,7 +11,7 @@ import { ANONYMOUS, MEMBER, type Principal, UNKNOWN_CALLER } from '../../base/id
 import { since } from '../../base/levels.js';
 import { limits } from '../../base/limits.js';
 import { wallNow } from '../../base/wall-clock.js';
-import type { AuthTable } from '../../core/machine/auth/table.js';
+import type { AuthView } from '../../core/machine/views.js';
 import { catchingUpError } from '../../replica/membership/recovery-watch.js';
 import type { Replica } from '../../replica/types.js';
 import { Jwts, type KnownIssuers } from './jwts.js';
@@ -47,7 +47,7 @@ export class Authenticator {
     );
   }
 
-  private get auth(): AuthTable {
+  private get auth(): AuthView {
     return this.replica.machine.auth;
   }
 

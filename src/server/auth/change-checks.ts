@@ -6,9 +6,9 @@
 import { QuorateError } from '../../base/errors.js';
 import type { Principal } from '../../base/ids.js';
 import { wallNow } from '../../base/wall-clock.js';
-import type { AuthTable } from '../../core/machine/auth/table.js';
 import { mustStayAdmin } from '../../core/machine/auth/user-changes.js';
 import type { AuthChange } from '../../core/machine/commands/change-auth.js';
+import type { AuthView } from '../../core/machine/views.js';
 import { AccessChange, type Accessor, type AccessState, type AccessToken } from '../../core/model/access.js';
 import { missingAccountClaim } from '../../core/model/known-issuers.js';
 import { covers } from '../../core/model/rule.js';
@@ -28,7 +28,7 @@ export function needsChecks(change: AuthChange): boolean {
 }
 
 /** @throws QuorateError INVALID_FIELD, ADMIN_NEEDED */
-export function checkChange(auth: AuthTable, caller: Caller, change: AuthChange): void {
+export function checkChange(auth: AuthView, caller: Caller, change: AuthChange): void {
   if (change.action === 'addToken' && change.rule) {
     const { issuer, conditions } = change.rule;
     const claim = missingAccountClaim(auth.issuers.get(issuer)?.url ?? '', conditions);
@@ -45,7 +45,7 @@ export function checkChange(auth: AuthTable, caller: Caller, change: AuthChange)
 }
 
 /** Whether the change adds a rule that is narrower or broader than another. */
-export function nestsRule({ trust }: AuthTable, change: AuthChange): boolean {
+export function nestsRule({ trust }: AuthView, change: AuthChange): boolean {
   if (change.action !== 'addToken' || !change.rule) return false;
   const { issuer, conditions } = change.rule;
   return trust.rules.some(
@@ -56,7 +56,7 @@ export function nestsRule({ trust }: AuthTable, change: AuthChange): boolean {
   );
 }
 
-function locksOut(auth: AuthTable, { principal, workload }: Caller, change: AuthChange): boolean {
+function locksOut(auth: AuthView, { principal, workload }: Caller, change: AuthChange): boolean {
   const holder = auth.holderOf(principal);
   const effect = effectOf(change);
   if (!holder || !effect) return false;
@@ -80,7 +80,7 @@ function locksOut(auth: AuthTable, { principal, workload }: Caller, change: Auth
 }
 
 /** Returns only the records that concern these tokens and users. */
-function stateOf(auth: AuthTable, tokens: readonly Token[], names: readonly string[]): AccessState {
+function stateOf(auth: AuthView, tokens: readonly Token[], names: readonly string[]): AccessState {
   const users = [...names, ...tokens.map(({ user }) => user)].flatMap((name) => auth.users.get(name) ?? []);
   const { issuers } = auth.trust;
   return {

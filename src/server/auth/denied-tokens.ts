@@ -5,7 +5,7 @@
 import { RecentMap } from '../../base/collections/recent-map.js';
 import type { CredentialUse, TokenFacts } from '../../base/conditions/credentials.js';
 import { limits } from '../../base/limits.js';
-import type { AuthTable } from '../../core/machine/auth/table.js';
+import type { AuthView } from '../../core/machine/views.js';
 import type { Token } from '../../core/model/users.js';
 
 const rememberMs = 86_400_000;
@@ -22,7 +22,7 @@ export class DeniedTokens {
   /** By the hash of the secret. */
   private readonly denials = new RecentMap<string, Denial>(limits.rememberedCredentials);
 
-  constructor(private readonly auth: () => AuthTable) {}
+  constructor(private readonly auth: () => AuthView) {}
 
   /** Returns the expired token with this hash. One that was denied here before is found even after its deletion. */
   find(sha256: string, nowMs: number): Token | undefined {

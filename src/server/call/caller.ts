@@ -6,11 +6,12 @@ import { since } from '../../base/levels.js';
 import { wallNow } from '../../base/wall-clock.js';
 import type { LoginSession } from '../../core/machine/auth/ended-sessions.js';
 import { denied, invalidToken } from '../../core/machine/auth/errors.js';
-import type { AuthTable, CredentialHolder } from '../../core/machine/auth/table.js';
+import type { CredentialHolder } from '../../core/machine/auth/table.js';
 import type { Command, SingleCommand } from '../../core/machine/commands/all.js';
 import { asError } from '../../core/machine/failure.js';
 import type { StateMachine } from '../../core/machine/state-machine.js';
 import type { ErrorResult } from '../../core/machine/types.js';
+import type { AuthView } from '../../core/machine/views.js';
 import { need, type RequiredPermission } from '../../core/model/grant.js';
 import { grantText } from '../../core/model/grant-text.js';
 import { Permissions } from '../../core/model/permissions.js';
@@ -508,7 +509,7 @@ export class Caller {
     return this.calls.replica.machine;
   }
 
-  private get auth(): AuthTable {
+  private get auth(): AuthView {
     return this.machine.auth;
   }
 }

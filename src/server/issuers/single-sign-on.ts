@@ -5,8 +5,8 @@ import { MEMBER } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
 import { wallNow } from '../../base/wall-clock.js';
 import { findSsoUser, type SsoLogin } from '../../core/machine/auth/sso-users.js';
-import type { AuthTable } from '../../core/machine/auth/table.js';
 import { asError } from '../../core/machine/failure.js';
+import type { AuthView } from '../../core/machine/views.js';
 import { type Issuer, keysOf, sessionLifetimeOf } from '../../core/model/issuer.js';
 import type { User } from '../../core/model/users.js';
 import { shown } from '../../core/model/validate.js';
@@ -45,7 +45,7 @@ export class SingleSignOn {
     private readonly authenticator: Authenticator,
   ) {}
 
-  private get auth(): AuthTable {
+  private get auth(): AuthView {
     return this.replica.machine.auth;
   }
 

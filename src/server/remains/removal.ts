@@ -1,6 +1,6 @@
 /** Decides whether a record is connected to what was taken away. */
 import { ANONYMOUS } from '../../base/ids.js';
-import type { AuthTable } from '../../core/machine/auth/table.js';
+import type { AuthView } from '../../core/machine/views.js';
 import { type Credential, credentialKey } from '../../core/model/authorship.js';
 import type { Grant, RequiredPermission } from '../../core/model/grant.js';
 import { Permissions } from '../../core/model/permissions.js';
@@ -51,7 +51,7 @@ export class Removal {
   }
 
   /** True if an author may have created other users' tokens. Nothing shows which roles a deleted user had. */
-  mayBeCreator(auth: AuthTable): boolean {
+  mayBeCreator(auth: AuthView): boolean {
     this.hasAdmin ??= [...this.credentialUsers].some((user) => permissionsOfUser(auth, user).isAdmin);
     return this.hasAdmin || this.users.size > 0 || this.lost.isAdmin;
   }
@@ -67,20 +67,20 @@ export class Removal {
     return this.losers.has(user) || this.losers.has('');
   }
 
-  hasLost(auth: AuthTable, user: string, needs: readonly RequiredPermission[]): boolean {
+  hasLost(auth: AuthView, user: string, needs: readonly RequiredPermission[]): boolean {
     if (!this.isLoser(user)) return false;
     const permissions = permissionsOfUser(auth, user);
     return needs.some((each) => this.lost.allows(each) && !permissions.allows(each));
   }
 
   /** Returns the first author who has ended, or has lost a permission that making the record needed. */
-  authorAmong(auth: AuthTable, authors: readonly Author[], needs: readonly RequiredPermission[]): Author | undefined {
+  authorAmong(auth: AuthView, authors: readonly Author[], needs: readonly RequiredPermission[]): Author | undefined {
     return authors.find((each) => this.hasEnded(each) || this.hasLost(auth, each.user, needs));
   }
 }
 
 /** @param user empty for anonymous callers */
-export function permissionsOfUser(auth: AuthTable, user: string): Permissions {
+export function permissionsOfUser(auth: AuthView, user: string): Permissions {
   const principal = user === '' ? ANONYMOUS : auth.users.get(user)?.id;
   return (principal === undefined ? undefined : auth.permissionsOf(principal, 0)) ?? Permissions.none;
 }

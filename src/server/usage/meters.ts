@@ -3,7 +3,7 @@
 import type { Socket } from 'node:net';
 import { ANONYMOUS, type Principal } from '../../base/ids.js';
 import type { Log } from '../../base/log.js';
-import type { AuthTable } from '../../core/machine/auth/table.js';
+import type { AuthView } from '../../core/machine/views.js';
 import { type Origin, originOf } from '../auth/origin.js';
 import { type ConnectionUse, ConnectionUsers } from './connection-use.js';
 import { rateWindowMs } from './rate.js';
@@ -50,7 +50,7 @@ export class Meters {
   }
 
   /** @param busyOrigins lists the connections with an open request or stream */
-  tick(auth: AuthTable, busyOrigins: () => Origin[]): void {
+  tick(auth: AuthView, busyOrigins: () => Origin[]): void {
     const nowMs = performance.now();
     this.scopes.resetSampling();
     if (this.surplus.size > 0) this.closeSurplus(new Set(busyOrigins()), nowMs);

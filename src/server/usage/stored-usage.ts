@@ -3,7 +3,7 @@ import { ANONYMOUS, type Principal } from '../../base/ids.js';
 import type { UsageAmounts, UsageRow } from '../../base/quotas/usage.js';
 import { LEASE_BYTES } from '../../core/machine/footprint.js';
 import { type UsageArea, UsageAreas } from '../../core/machine/quotas/consumers.js';
-import type { StorageUsage } from '../../core/machine/quotas/storage-usage.js';
+import type { StorageUsageView } from '../../core/machine/quotas/storage-usage.js';
 import type { StateMachine } from '../../core/machine/state-machine.js';
 import { REGISTRY_ROOT } from '../../core/model/registry-keys.js';
 
@@ -25,7 +25,7 @@ export class StoredUsage {
   }
 }
 
-export function storageAmounts(scope: string, usage: Readonly<StorageUsage>): UsageAmounts {
+export function storageAmounts(scope: string, usage: StorageUsageView): UsageAmounts {
   const { memoryBytes, bytes: diskBytes, historyBytes, keys, documents, instances } = usage;
   return { memoryBytes, diskBytes, historyBytes, ...(scope === 'namespace' ? { documents, instances } : { keys }) };
 }

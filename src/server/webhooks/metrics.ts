@@ -1,9 +1,10 @@
 /** The counts are replicated state, so every member reports the same, and they survive restarts. */
+
+import type { WebhooksView } from '../../core/machine/views.js';
 import type { BacklogView } from '../../core/machine/webhooks/backlogs.js';
-import type { WebhookView } from '../../core/machine/webhooks/table.js';
 import { type MetricsPage, seconds } from '../../net/http/metrics-page.js';
 
-export function addWebhookMetrics(page: MetricsPage, webhooks: WebhookView): void {
+export function addWebhookMetrics(page: MetricsPage, webhooks: WebhooksView): void {
   const samples = (read: (backlog: BacklogView) => number) =>
     webhooks.all.map((webhook) => [{ webhook: webhook.name }, read(webhooks.backlogOf(webhook))] as const);
   page.gauges(

@@ -28,9 +28,10 @@ it.each([
   [since.expiredCredentials - 1, ['b']],
   [since.expiredCredentials, []],
 ])('at level %i, revoking a name that two tokens have leaves %j', (level, left) => {
-  const { tokens, change, add, hashes } = atLevel(level);
+  const { driver, tokens, change, add, hashes } = atLevel(level);
   add('a', 1_000);
-  tokens.load('token/b', JSON.stringify({ ...present(tokens.get('a'), 'it was added'), id: 99, sha256: 'b' }));
+  const json = JSON.stringify({ ...present(tokens.get('a'), 'it was added'), id: 99, sha256: 'b' });
+  driver.machine.load({ kind: 'named', name: 'token/b', json });
   change({ action: 'revokeToken', user: 'api', name: 'a' });
   expect(hashes()).toEqual(left);
 });

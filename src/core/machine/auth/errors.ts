@@ -8,15 +8,14 @@ import { message, nested } from '../../model/messages/message.js';
 import type { Token } from '../../model/users.js';
 import { shown } from '../../model/validate.js';
 import { failure } from '../failure.js';
-import type { Parts } from '../parts.js';
 import type { ErrorResult } from '../types.js';
-import type { AuthTable } from './table.js';
+import type { AuthView } from '../views.js';
 
 /** Limits the permission text in an error, because keys can be long and errors of bulk writes are stored. */
 const maxPermissionChars = 400;
 
 export function denied(
-  { auth, level }: Pick<Parts, 'auth' | 'level'>,
+  { auth, level }: { readonly auth: AuthView; readonly level: number },
   principal: Principal,
   missing: RequiredPermission,
 ): ErrorResult {
@@ -40,7 +39,7 @@ export function denied(
 }
 
 /** Returns the caller's token if its user has a permission that the caller is missing. */
-export function limitingToken(auth: AuthTable, principal: Principal, missing: RequiredPermission): Token | undefined {
+export function limitingToken(auth: AuthView, principal: Principal, missing: RequiredPermission): Token | undefined {
   const holder = auth.holderOf(principal);
   return holder?.token && auth.permissionsOf(holder.user.id, 0)?.allows(missing) ? holder.token : undefined;
 }

@@ -8,10 +8,10 @@ import { ANONYMOUS_ROLE, ROOT_ROLE, type User } from '../../model/users.js';
 import type { AuthChange } from '../commands/change-auth.js';
 import { failure } from '../failure.js';
 import type { ErrorResult } from '../types.js';
-import type { AuthTable } from './table.js';
+import type { AuthView } from '../views.js';
 
 /** Returns an error if the change would take the `admin` permission or the password from the last user with both. */
-export function checkLockout(auth: AuthTable, change: AuthChange): ErrorResult | undefined {
+export function checkLockout(auth: AuthView, change: AuthChange): ErrorResult | undefined {
   if (!auth.enabled) return undefined;
   const adminRoles = new Set([ROOT_ROLE, ...auth.roles.all(({ grants }) => hasAdmin(grants)).map(({ name }) => name)]);
   const admins = auth.users.all(
@@ -49,7 +49,7 @@ function hasAdmin(grants: readonly Grant[]): boolean {
  * Hashes the records that give a caller its access. The auth revision would not do as a precondition, because every token
  * exchange moves it. Members of different versions must agree on the result.
  */
-export function accessDigest(auth: AuthTable, principal: Principal): string {
+export function accessDigest(auth: AuthView, principal: Principal): string {
   const { user, token } = auth.holderOf(principal) ?? {};
   const roles = [...(user?.roles ?? []), ANONYMOUS_ROLE].map((name) => auth.roles.get(name));
   const usesIssuer = user?.sso ?? token?.rule ?? token?.derived;

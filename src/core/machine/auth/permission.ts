@@ -3,8 +3,8 @@ import type { Principal } from '../../../base/ids.js';
 import { type Command, missingForCommand } from '../commands/all.js';
 import type { Parts } from '../parts.js';
 import type { ErrorResult } from '../types.js';
+import type { AuthView } from '../views.js';
 import { denied, invalidToken } from './errors.js';
-import type { AuthTable } from './table.js';
 
 /** Returns the error to respond with, or undefined if the caller is authorized. */
 export function authorize(
@@ -25,7 +25,7 @@ export function authorize(
  * Scopes a request id or bulk stream name to its user, so that one user can neither read another user's cached response
  * nor suppress their request.
  */
-export function scopeToUser(auth: AuthTable, principal: Principal, name: string): string {
+export function scopeToUser(auth: AuthView, principal: Principal, name: string): string {
   const user = auth.holderOf(principal)?.user.id;
   if (user !== undefined) return `${user}:${name}`;
   return auth.enabled && /^\d*:/.test(name) ? `:${name}` : name;

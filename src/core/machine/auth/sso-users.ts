@@ -4,6 +4,7 @@ import { limits } from '../../../base/limits.js';
 import { type Issuer, rolesOfGroups } from '../../model/issuer.js';
 import type { SsoAccount, User } from '../../model/users.js';
 import type { ErrorResult } from '../types.js';
+import type { AuthView } from '../views.js';
 import { issuerNotFound, tooMany } from './errors.js';
 import type { AuthTable } from './table.js';
 
@@ -14,7 +15,7 @@ export interface SsoLogin extends Omit<SsoAccount, 'id'> {
 }
 
 /** Matches only the issuer and the subject, because people can often choose their name or email address. */
-export function findSsoUser(auth: AuthTable, { issuer, sub }: Pick<SsoAccount, 'issuer' | 'sub'>): User | undefined {
+export function findSsoUser(auth: AuthView, { issuer, sub }: Pick<SsoAccount, 'issuer' | 'sub'>): User | undefined {
   return auth.users.all(({ sso }) => sso?.issuer === issuer && sso.sub === sub)[0];
 }
 

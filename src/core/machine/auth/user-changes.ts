@@ -7,6 +7,7 @@ import { shown } from '../../model/validate.js';
 import { failure } from '../failure.js';
 import type { Parts } from '../parts.js';
 import type { ErrorResult } from '../types.js';
+import type { AuthView } from '../views.js';
 import { madeByCaller } from './authorship.js';
 import { adminNeeded, roleNotFound, ssoHasMappedRoles, ssoHasNoCredentials, tooMany, userNotFound } from './errors.js';
 import type { AuthTable } from './table.js';
@@ -112,7 +113,7 @@ export function ensureAdmin(parts: Parts, admin: NewUser | undefined): ErrorResu
 }
 
 /** Users of single sign-on do not count, because an issuer's outage would lock them out. */
-export function mustStayAdmin(auth: AuthTable, user: User): boolean {
+export function mustStayAdmin(auth: AuthView, user: User): boolean {
   const isAdmin = ({ roles, sso }: User): boolean => !sso && roles.includes(ROOT_ROLE);
   return auth.enabled && isAdmin(user) && (user.name === ROOT_USER || auth.users.all(isAdmin).length === 1);
 }

@@ -64,7 +64,7 @@ export const configForget: CommandType<'configForget', ConfigForgetCommand> = {
 
 interface State {
   readonly documents: Pick<Parts['documents'], 'stableVersion' | 'lastVersion'>;
-  readonly releases: Parts['releases'];
+  readonly releases: Pick<Parts['releases'], 'openReleaseOf'>;
 }
 
 export function isServed(

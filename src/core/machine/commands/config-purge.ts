@@ -59,7 +59,7 @@ export function historyState({ documents }: Parts, namespace: string, key: strin
 
 interface State {
   readonly documents: Pick<Parts['documents'], 'currentVersion'>;
-  readonly releases: Parts['releases'];
+  readonly releases: Pick<Parts['releases'], 'openReleaseOf'>;
 }
 
 /** Returns true if no consumer receives the document, not even through an open release. */

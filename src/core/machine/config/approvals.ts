@@ -2,11 +2,11 @@
 import { since } from '../../../base/levels.js';
 import { type Proposal, permissionsFor, type Signature } from '../../model/proposal.js';
 import { personOf } from '../../model/users.js';
-import type { AuthTable } from '../auth/table.js';
 import type { Parts } from '../parts.js';
+import type { AuthView } from '../views.js';
 
 interface State {
-  readonly auth: AuthTable;
+  readonly auth: AuthView;
   readonly level: number;
   readonly rules: Pick<Parts['rules'], 'settingsOf'>;
 }
@@ -37,7 +37,7 @@ export function isSignerAmong({ auth, level }: State, signature: Signature, othe
 }
 
 /** A short name from single sign-on has no capitals and no domain, so `corp/ann` also matches `Ann@example.com`. */
-function hasShortName(auth: AuthTable, { id, user, person }: Signature, names: readonly string[]): boolean {
+function hasShortName(auth: AuthView, { id, user, person }: Signature, names: readonly string[]): boolean {
   const current = auth.holderOf(id)?.user;
   // Only the signature remains of a deleted user. Unless it was linked, its person is the short name in `corp/ann-2`.
   const wasUnlinked = [user, user.replace(/-\d+$/, '')].some((name) => name.endsWith(`/${person}`));
@@ -56,7 +56,7 @@ function comparable(name: string): string {
 }
 
 /** The comparison below feature level 18. */
-function hadShortName(auth: AuthTable, { user }: Signature, names: readonly string[]): boolean {
+function hadShortName(auth: AuthView, { user }: Signature, names: readonly string[]): boolean {
   const { sso, person } = auth.users.get(user) ?? {};
   if (!sso || person !== undefined) return false;
   // Only ASCII is folded, because members may run with different versions of Unicode.

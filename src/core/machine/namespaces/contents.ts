@@ -7,7 +7,7 @@ import { splitQuotaName, type TenantQuota } from '../../model/quota.js';
 import type { KeySpace } from '../kv/key-space.js';
 import { historyRangesOf } from '../quotas/key-location.js';
 import type { QuotaTable } from '../quotas/table.js';
-import type { UsageTable } from '../quotas/usage-table.js';
+import type { UsageView } from '../views.js';
 
 /** Returns the keys that count toward the namespace. */
 export function keysOfNamespace(name: string): RangeSet {
@@ -36,6 +36,6 @@ export function quotasOfNamespace(quotas: Pick<QuotaTable, 'all'>, namespace: st
     .filter(({ scope, name }) => scope === 'namespace' && splitQuotaName(name).namespace === namespace);
 }
 
-export function hasRecords(usage: Pick<UsageTable, 'namespaces'>, namespace: string): boolean {
+export function hasRecords(usage: UsageView, namespace: string): boolean {
   return (usage.namespaces.get(namespace)?.lastingBytes ?? 0) > 0;
 }

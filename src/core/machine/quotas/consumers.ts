@@ -5,13 +5,13 @@ import { LEASE_BYTES } from '../footprint.js';
 import type { StateMachine } from '../state-machine.js';
 import { locationOf, RAW_KEYS } from './key-location.js';
 import { segmentOf } from './segment-usage.js';
-import type { StorageUsage } from './storage-usage.js';
+import type { StorageUsageView } from './storage-usage.js';
 
 /** A namespace, the first path segment of raw keys, or all other raw keys. These do not overlap. */
 export interface UsageArea {
   readonly scope: 'namespace' | 'prefix' | 'other';
   readonly name: string;
-  readonly usage: Readonly<StorageUsage>;
+  readonly usage: StorageUsageView;
   /** Including the surcharges for large records. */
   memoryBytes: number;
 }
@@ -35,7 +35,7 @@ export class UsageAreas {
     return area ?? this.other;
   }
 
-  private add(scope: UsageArea['scope'], name: string, usage: Readonly<StorageUsage>): UsageArea {
+  private add(scope: UsageArea['scope'], name: string, usage: StorageUsageView): UsageArea {
     const area = { scope, name, usage, memoryBytes: usage.memoryBytes };
     this.all.push(area);
     return area;

@@ -20,6 +20,25 @@ export function bytesOfAcl(acl: Acl | undefined): number {
   return acl.reduce((sum, { scheme, id }) => sum + VERSION_OVERHEAD + scheme.length + id.length, 0);
 }
 
+/** The counters without the methods that change them. */
+export type StorageUsageView = Readonly<
+  Pick<
+    StorageUsage,
+    | 'liveBytes'
+    | 'historyBytes'
+    | 'compactableBytes'
+    | 'keys'
+    | 'documents'
+    | 'instances'
+    | 'memoryBytes'
+    | 'bytes'
+    | 'chargedBytes'
+    | 'lastingBytes'
+    | 'hasDocumentHistory'
+    | 'compactableIn'
+  >
+>;
+
 export class StorageUsage {
   liveBytes = 0;
   /** Document histories, plus `compactableBytes`. */

@@ -8,12 +8,12 @@ import type { ProposalTable } from '../config/proposal-table.js';
 import type { Journal } from '../kv/journal.js';
 import type { LeaseTable } from '../leases/leases.js';
 import { locationOfTarget, RAW_KEYS } from './key-location.js';
-import type { StorageUsage } from './storage-usage.js';
+import type { StorageUsageView } from './storage-usage.js';
 import type { UsageTable } from './usage-table.js';
 
 /** An owner of storage with the limits that apply to it, including defaults. */
 export interface StorageAccount extends TenantQuota {
-  readonly usage: Readonly<StorageUsage>;
+  readonly usage: StorageUsageView;
 }
 
 export interface UserUsage {
@@ -100,7 +100,7 @@ export class QuotaTable {
   }
 
   /** Returns the usage of a namespace, or of a prefix that has a quota. */
-  usageOfStorage(target: QuotaTarget): Readonly<StorageUsage> {
+  usageOfStorage(target: QuotaTarget): StorageUsageView {
     const { namespace, prefix } = locationOfTarget(target);
     return this.usage.of(namespace, prefix);
   }

@@ -16,9 +16,6 @@ import { type BacklogView, WebhookBacklogs } from './backlogs.js';
 import { configEvents } from './config-events.js';
 import { ServiceOutages } from './service-outages.js';
 
-/** The part of the table that code outside the state machine may use. */
-export type WebhookView = Pick<WebhookTable, 'all' | 'get' | 'backlogOf' | 'wantsAlarms' | 'activeAlarms'>;
-
 export class WebhookTable {
   /** Sorted by name. */
   all: readonly Webhook[] = [];

@@ -2,7 +2,7 @@
 
 import { ANONYMOUS, type Principal } from '../../../../src/base/ids.js';
 import { memoryOfKey } from '../../../../src/core/machine/footprint.js';
-import type { StorageUsage } from '../../../../src/core/machine/quotas/storage-usage.js';
+import type { StorageUsageView } from '../../../../src/core/machine/quotas/storage-usage.js';
 import type { StateMachine } from '../../../../src/core/machine/state-machine.js';
 import type { KeyVersion } from '../../../../src/core/model/key-version.js';
 import type { MemoryReader } from '../memory-reader.js';
@@ -70,7 +70,7 @@ export function miscounts(machine: StateMachine, stored: MemoryReader): string[]
     if (a !== b) found.push(`${what} is counted as ${a}, but the records add up to ${b}`);
   };
 
-  const compareUsage = (what: string, usage: Readonly<StorageUsage> | undefined, expected: Counts): void =>
+  const compareUsage = (what: string, usage: StorageUsageView | undefined, expected: Counts): void =>
     compare(what, usage && { ...usage, ofServices: usage.compactableIn('services') }, expected);
 
   const { namespaces, segments } = machine.usage;

@@ -16,8 +16,8 @@ import { eachKey } from '../kv/range.js';
 import { configVersion } from './config-view.js';
 import type { DocumentVersions } from './document-versions.js';
 
-/** Read-only view of secrets and their encryption keys. Key records are deleted only with their namespace. */
-export class SecretView {
+/** Looks up secrets and their encryption keys. Key records are deleted only with their namespace. */
+export class SecretTable {
   constructor(
     private readonly keys: KeySpace,
     private readonly documents: DocumentVersions,
