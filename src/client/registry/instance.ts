@@ -1,5 +1,7 @@
 /** The client's representation of service instances. */
 
+import type { AllFields } from '../../base/all-fields.js';
+import type { AssignedField } from '../../base/registry/assigned-field.js';
 import { conditionOf, isInService } from '../../base/registry/condition.js';
 import type { StatusMark__Output as StatusOverrideMessage } from '../../wire/proto/gen/quorate/v1/StatusMark.js';
 import type {
@@ -208,6 +210,9 @@ export function isUsable(instance: Pick<Instance, 'status' | 'health'>): boolean
   return isInService(conditionOf(instance));
 }
 
+/** The fields that an instance has only if they are set. */
+type IfSet = 'neverPassed' | 'mark' | 'ownStatus' | 'origin' | 'protocolFields' | 'weightOverride';
+
 export function instanceOf(message: InstanceMessage): Instance {
   return {
     namespace: message.namespace,
@@ -237,7 +242,7 @@ export function instanceOf(message: InstanceMessage): Instance {
     ...(message.origin && { origin: originOf(message.origin) }),
     ...(message.protocolFields && { protocolFields: { ...message.protocolFields } }),
     ...(message.weightOverride && { weightOverride: weightOverrideOf(message.weightOverride) }),
-  };
+  } satisfies AllFields<InstanceMessage, IfSet | 'ownStatusReason'>;
 }
 
 function weightOverrideOf(message: NonNullable<InstanceMessage['weightOverride']>): WeightOverride {
@@ -245,7 +250,10 @@ function weightOverrideOf(message: NonNullable<InstanceMessage['weightOverride']
 }
 
 function originOf({ kind, name, id, replaces }: NonNullable<InstanceMessage['origin']>): InstanceOrigin {
-  return { kind, name, id, ...(replaces ? { replaces } : {}) };
+  return { kind, name, id, ...(replaces ? { replaces } : {}) } satisfies AllFields<
+    NonNullable<InstanceMessage['origin']>,
+    'replaces'
+  >;
 }
 
 function statusOverrideOf({ status, reason, operatorName, setAtMs }: StatusOverrideMessage): StatusMark {
@@ -274,7 +282,7 @@ export function instanceMessage(data: InstanceData): InstanceMessageIn {
     ports: data.ports,
     origin: data.origin,
     protocolFields: data.protocolFields && protocolFieldsMessage(data.protocolFields),
-  };
+  } satisfies AllFields<InstanceMessage, AssignedField>;
 }
 
 function protocolFieldsMessage(fields: ProtocolFields): InstanceMessageIn['protocolFields'] {

@@ -1,6 +1,11 @@
 /** A service's routing settings, and their conversion to and from protobuf. */
+import type { AllFields } from '../../base/all-fields.js';
 import { type RetryCode, retryCodes, type VersionShare } from '../../base/registry/traffic.js';
-import type { RoutingIn, Routing as RoutingMessage } from '../../wire/proto/gen/quorate.js';
+import type {
+  RetryPolicy as RetryPolicyMessage,
+  RoutingIn,
+  Routing as RoutingMessage,
+} from '../../wire/proto/gen/quorate.js';
 import { list } from '../checks.js';
 
 /** When clients retry a failed call to a service. */
@@ -30,17 +35,23 @@ export interface ResolvedRouting extends Routing {
 export function routingMessage({ hashHeader, retry, split }: Routing): RoutingIn {
   return {
     hashHeader,
-    retry: retry && { maxAttempts: retry.maxAttempts, codes: retry.codes && list(retry.codes, 'routing.retry.codes') },
+    retry:
+      retry &&
+      ({
+        maxAttempts: retry.maxAttempts,
+        codes: retry.codes && list(retry.codes, 'routing.retry.codes'),
+      } satisfies AllFields<RetryPolicyMessage>),
     split: split && list(split, 'routing.split'),
-  };
+  } satisfies AllFields<RoutingMessage>;
 }
 
 export function routingOf({ hashHeader, retry, split }: RoutingMessage): ResolvedRouting {
   // Skip codes that only a newer cluster knows.
   const codes = retryCodes.filter((code) => retry?.codes.includes(code));
+  // The omitted fields are present only if they are set.
   return {
     ...(hashHeader !== '' && { hashHeader }),
     ...(retry && codes.length > 0 && { retry: { maxAttempts: retry.maxAttempts, codes } }),
     split: split.map(({ version, percent }) => ({ version, percent })),
-  };
+  } satisfies AllFields<RoutingMessage, 'hashHeader' | 'retry'>;
 }

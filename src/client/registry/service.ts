@@ -1,7 +1,9 @@
 /** Service settings, and their conversion to and from protobuf. */
 
+import type { AllFields } from '../../base/all-fields.js';
 import type {
   GetServiceResponse,
+  Guard,
   ServiceSettings as ServiceSettingsMessage,
   ServiceSettingsIn as ServiceSettingsMessageIn,
 } from '../../wire/proto/gen/quorate.js';
@@ -96,7 +98,7 @@ export function settingsMessage(namespace: string, name: string, settings: Servi
     routing: routing && routingMessage(routing),
     minDrainMs,
     minUsable,
-  };
+  } satisfies AllFields<ServiceSettingsMessage, 'version'>;
 }
 
 /** The settings that load balancing uses. */
@@ -105,6 +107,9 @@ export type BalancingSettings = Pick<ServiceInfo, 'policy'> & Partial<Pick<Servi
 export function balancingSettingsOf({ policy, routing, version }: ServiceSettingsMessage): BalancingSettings {
   return { policy, routing: routing ? routingOf(routing) : undefined, version };
 }
+
+/** The settings that a ServiceInfo has only if they are set. */
+type IfSet = 'routing' | 'minDrainMs' | 'minUsable';
 
 export function serviceInfoOf(response: GetServiceResponse): ServiceInfo {
   const { settings } = response;
@@ -122,7 +127,7 @@ export function serviceInfoOf(response: GetServiceResponse): ServiceInfo {
     healths: { ...response.healths },
     ended: response.ended,
     guardingSinceMs: response.guardingSinceMs || undefined,
-  };
+  } satisfies AllFields<ServiceSettingsMessage, IfSet>;
 }
 
 export function selfPreservationOf(settings: ServiceSettingsMessage | null): Required<GuardSettings> {
@@ -133,5 +138,5 @@ export function selfPreservationOf(settings: ServiceSettingsMessage | null): Req
     atLeast: selfPreservation?.atLeast ?? 0,
     windowMs: selfPreservation?.windowMs ?? 0,
     holdMs: selfPreservation?.holdMs ?? 0,
-  };
+  } satisfies AllFields<Guard>;
 }

@@ -1,4 +1,5 @@
 import { useState } from 'preact/hooks';
+import type { AllFields } from '../../base/all-fields.js';
 import type { Instance, Routing, ServiceName, Settings } from '../../wire/http/services.js';
 import { useOverride } from '../changes/use-override.js';
 import { api } from '../data/api.js';
@@ -79,7 +80,7 @@ function Form({ name, instances, published }: Props & { published: Parts }) {
   const publish = (event: Event) => {
     event.preventDefault();
     const { hashHeader, split, retry, ...others } = shown;
-    const settings = { ...others, routing: { hashHeader, split, retry } };
+    const settings = { ...others, routing: { hashHeader, split, retry } satisfies AllFields<Routing> };
     write.run((requestId) =>
       api('PUT /services/{namespace}/{service}/settings', {
         ...name,

@@ -1,9 +1,11 @@
 /** Converts service instances between the API message and the proto3 JSON stored in the key space. */
 
+import type { AllFields } from '../../base/all-fields.js';
 import { AssertionFailure } from '../../base/assert.js';
 import { decodeJson } from '../../base/bytes.js';
 import type { LeaseId } from '../../base/ids.js';
 import { objectBytes } from '../../base/json/json-object.js';
+import type { AssignedField } from '../../base/registry/assigned-field.js';
 import { conditionOf, type InstanceCondition, isInService } from '../../base/registry/condition.js';
 import type { InstanceOrigin__Output as Origin } from '../../wire/proto/gen/quorate/v1/InstanceOrigin.js';
 import { InstanceStatus } from '../../wire/proto/gen/quorate/v1/InstanceStatus.js';
@@ -103,22 +105,7 @@ export type InstanceFields = { readonly [Name in keyof InstanceJson]?: unknown }
 export const instanceBytes: (parsed: InstanceFields, ...changes: readonly InstanceFields[]) => Uint8Array = objectBytes;
 
 /** The fields that an instance's owner provides at registration. */
-type Registered = Pick<
-  Instance,
-  | 'namespace'
-  | 'service'
-  | 'id'
-  | 'address'
-  | 'port'
-  | 'weight'
-  | 'zone'
-  | 'version'
-  | 'metadata'
-  | 'status'
-  | 'checks'
-  | 'ports'
-> &
-  Partial<Pick<Instance, 'origin'>>;
+type Registered = Omit<Instance, AssignedField | 'origin' | 'protocolFields'> & Partial<Pick<Instance, 'origin'>>;
 
 /** @throws QuorateError INVALID_NAME or INVALID_FIELD if the instance is invalid */
 export function checkInstance(instance: Instance): void {
@@ -168,9 +155,14 @@ export function instanceJson(instance: Registered, registeredAtMs: number, ofPro
     checks: instance.checks.length > 0 ? instance.checks.map(healthCheckJson) : undefined,
     ports: sortedMap(instance.ports),
     origin: origin
-      ? { kind: origin.kind, name: origin.name, id: origin.id || undefined, replaces: origin.replaces || undefined }
+      ? ({
+          kind: origin.kind,
+          name: origin.name,
+          id: origin.id || undefined,
+          replaces: origin.replaces || undefined,
+        } satisfies AllFields<Origin>)
       : undefined,
-  };
+  } satisfies AllFields<Registered>;
   return Buffer.from(JSON.stringify(Object.assign(json, ofProtocol)));
 }
 
@@ -227,7 +219,7 @@ function instanceOf(version: KeyVersion, json: InstanceJson): Instance {
     origin: json.origin === undefined ? null : { id: '', ...json.origin },
     weightOverride: weightOverrideOf(json),
     protocolFields: protocolFieldsOf(json),
-  };
+  } satisfies AllFields<Instance>;
 }
 
 function weightOverrideOf({ weightOverride }: InstanceJson): Instance['weightOverride'] {

@@ -1,4 +1,5 @@
 /** A service's routing settings: the hash header, the retry policy and the traffic split. */
+import type { AllFields } from '../../base/all-fields.js';
 import { limits } from '../../base/limits.js';
 import { remainingPercent, retryCodes, type VersionShare } from '../../base/registry/traffic.js';
 import type { RetryPolicy, Routing } from '../../wire/proto/gen/quorate.js';
@@ -25,17 +26,21 @@ export function routingJson({ hashHeader, retry, split }: Routing): RoutingJson 
   return {
     hashHeader: hashHeader.toLowerCase() || undefined,
     retry: retry
-      ? {
+      ? ({
           maxAttempts: retry.maxAttempts || defaultAttempts,
           codes: retry.codes.length > 0 ? retryCodes.filter((code) => retry.codes.includes(code)) : ['UNAVAILABLE'],
-        }
+        } satisfies AllFields<RetryPolicy>)
       : undefined,
     split: split.length > 0 ? split.map(({ version, percent }) => ({ version, percent })) : undefined,
-  };
+  } satisfies AllFields<Routing>;
 }
 
 export function routingFromJson({ hashHeader = '', retry, split = [] }: RoutingJson = {}): Routing {
-  return { hashHeader, retry: retry ? { ...retry, codes: [...retry.codes] } : null, split: [...split] };
+  return {
+    hashHeader,
+    retry: retry ? { ...retry, codes: [...retry.codes] } : null,
+    split: [...split],
+  } satisfies AllFields<Routing>;
 }
 
 function checkHashHeader(name: string, field: string): void {

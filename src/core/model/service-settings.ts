@@ -1,11 +1,12 @@
 /** Converts service settings between the API message and the proto3 JSON stored in the key space. */
 
+import type { AllFields } from '../../base/all-fields.js';
 import { AssertionFailure } from '../../base/assert.js';
 import { decodeJson } from '../../base/bytes.js';
 import { QuorateError } from '../../base/errors.js';
 import { limits } from '../../base/limits.js';
 import { balancingPolicyNames, isBalancingPolicyName } from '../../base/registry/balancing-policy.js';
-import type { Routing, ServiceSettings } from '../../wire/proto/gen/quorate.js';
+import type { Guard, Routing, ServiceSettings } from '../../wire/proto/gen/quorate.js';
 import { checkHealthChecks, type HealthCheckJson, healthCheckFromJson, healthCheckJson } from './health-check.js';
 import type { KeyVersion } from './key-version.js';
 import { checkRouting, type RoutingJson, routingFromJson, routingJson } from './routing.js';
@@ -94,13 +95,13 @@ export function settingsJson(settings: ServiceSettings): Buffer {
       atLeast: selfPreservation?.atLeast || selfPreservationDefaults.atLeast,
       windowMs: String(selfPreservation?.windowMs || selfPreservationDefaults.windowMs),
       holdMs: String(selfPreservation?.holdMs || selfPreservationDefaults.holdMs),
-    },
+    } satisfies AllFields<Guard>,
     policy: settings.policy || defaultBalancingPolicy,
     checks: settings.checks.length > 0 ? settings.checks.map(healthCheckJson) : undefined,
     routing: settings.routing ? routingJson(settings.routing) : undefined,
     minDrainMs: settings.minDrainMs,
     minUsable: settings.minUsable,
-  };
+  } satisfies AllFields<ServiceSettings, 'version'>;
   return Buffer.from(JSON.stringify(json));
 }
 
@@ -121,14 +122,14 @@ export function settingsFromVersion(
       atLeast: selfPreservation?.atLeast ?? selfPreservationDefaults.atLeast,
       windowMs: Number(selfPreservation?.windowMs ?? selfPreservationDefaults.windowMs),
       holdMs: Number(selfPreservation?.holdMs ?? selfPreservationDefaults.holdMs),
-    },
+    } satisfies AllFields<Guard>,
     policy: json?.policy ?? defaultBalancingPolicy,
     checks: json?.checks?.map(healthCheckFromJson) ?? [],
     version: version?.version ?? 0,
     routing: routingFromJson(json?.routing),
     minDrainMs: json?.minDrainMs || undefined,
     minUsable: json?.minUsable || undefined,
-  };
+  } satisfies AllFields<ServiceSettings>;
 }
 
 function parse({ key, value }: KeyVersion): SettingsJson {

@@ -14,6 +14,7 @@ import type {
   Instance,
   InstanceData,
   InstanceOrigin,
+  InstanceRef,
   InstanceStatus,
   ProtocolFields,
 } from '../../client/registry/instance.js';
@@ -22,9 +23,12 @@ import type { RegistryMirror } from './registry-mirror.js';
 
 export type SyncOrigin = Required<Pick<InstanceOrigin, 'kind' | 'name' | 'id'>>;
 
-export interface WantedInstance
-  extends Required<Pick<InstanceData, 'id' | 'address' | 'port' | 'ports' | 'zone' | 'version' | 'metadata'>>,
-    Pick<InstanceData, 'weight' | 'protocolFields'> {
+/** The fields that a sync takes from its source as they are. */
+type SyncedData = Required<
+  Omit<InstanceData, keyof InstanceRef | 'status' | 'checks' | 'origin' | 'weight' | 'protocolFields'>
+>;
+
+export interface WantedInstance extends SyncedData, Pick<InstanceData, 'id' | 'weight' | 'protocolFields'> {
   /** By default, the reconciler's. */
   readonly origin?: InstanceOrigin;
   readonly status: InstanceStatus;
@@ -221,7 +225,7 @@ function hasExpired({ health }: Instance): boolean {
 }
 
 /** Each change runs this for every instance of the service, for which isDeepStrictEqual is too slow. */
-function hasData(instance: Instance, wanted: WantedInstance): boolean {
+export function hasData(instance: Instance, wanted: WantedInstance): boolean {
   return (
     !hasExpired(instance) &&
     instance.address === wanted.address &&

@@ -5,7 +5,7 @@ import { NO_LEASE } from '../../base/ids.js';
 import { since } from '../../base/levels.js';
 import { limits } from '../../base/limits.js';
 import { currentVersion } from '../../core/machine/kv/range-query.js';
-import { checkHealthChecksSupported, checkProtocolFieldsSupported } from '../../core/model/field-levels.js';
+import { checkInstanceSupported, checkProtocolFieldsSupported } from '../../core/model/field-levels.js';
 import { need } from '../../core/model/grant.js';
 import { checkInstance, checkOrigin, instanceJson } from '../../core/model/instance.js';
 import { checkStatus } from '../../core/model/instance-status.js';
@@ -76,7 +76,7 @@ export function onRegister(request: RegisterRequest, call: UnaryCall<RegisterRes
   const { instance, requestId } = request;
   if (!instance) throw new QuorateError('INVALID_FIELD', 'instance is missing', { field: 'instance' });
   checkInstance(instance);
-  checkHealthChecksSupported(instance.checks, call.machine.level);
+  checkInstanceSupported(instance, call.machine.level);
   if (instance.origin) checkOrigin(instance.origin, call.machine.level);
   // Older members would not show the field.
   if (instance.origin && call.machine.level < since.partialFailover) instance.origin.replaces = undefined;

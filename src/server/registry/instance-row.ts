@@ -1,3 +1,4 @@
+import type { AllFields } from '../../base/all-fields.js';
 import { conditionOf, type InstanceCondition } from '../../base/registry/condition.js';
 import {
   defaultHealth,
@@ -54,7 +55,7 @@ export function rowOf(instance: Instance, name: Pick<Instance, 'namespace' | 'se
     healthChangedAtMs: instance.healthChangedAtMs,
     createRevision: instance.createRevision,
     revision: instance.revision,
-  };
+  } satisfies AllFields<InstanceRow>;
 }
 
 export function readRow(version: KeyVersion): InstanceRow {

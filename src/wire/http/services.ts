@@ -114,6 +114,7 @@ export const Endpoint = z.object({
       'The system that the instance is synced from, such as a Kubernetes cluster. `kind` is `region` for a remote instance.',
     ),
 });
+export type Endpoint = z.infer<typeof Endpoint>;
 
 export const BalancedEndpoint = Endpoint.extend({
   usable: z.boolean(),

@@ -1,5 +1,7 @@
 /** The options and display of a service's routing settings. */
+
 import { type Command, InvalidArgumentError, Option } from 'commander';
+import type { AllFields } from '../../../base/all-fields.js';
 import { limits } from '../../../base/limits.js';
 import { remainingPercent, retryCodes } from '../../../base/registry/traffic.js';
 import type { RetryCode, Routing, ServiceInfo, VersionShare } from '../../../client/index.js';
@@ -50,13 +52,16 @@ export function changedRouting(before: Routing | undefined, options: RoutingOpti
     );
   const retry =
     retryAttempts || retryOn
-      ? { maxAttempts: retryAttempts ?? before.retry?.maxAttempts, codes: retryOn ?? before.retry?.codes }
+      ? ({
+          maxAttempts: retryAttempts ?? before.retry?.maxAttempts,
+          codes: retryOn ?? before.retry?.codes,
+        } satisfies AllFields<NonNullable<Routing['retry']>>)
       : before.retry;
   return {
     split: removeSplit ? [] : (split ?? before.split),
     hashHeader: removeHashHeader ? undefined : (hashHeader ?? before.hashHeader),
     retry: removeRetry ? undefined : retry,
-  };
+  } satisfies AllFields<Routing>;
 }
 
 /** Returns a title and a text for each routing setting that is set. */

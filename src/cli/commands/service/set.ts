@@ -1,4 +1,5 @@
 import { Argument, type Command, InvalidArgumentError, Option } from 'commander';
+import type { AllFields } from '../../../base/all-fields.js';
 import { limits } from '../../../base/limits.js';
 import { balancingPolicyNames } from '../../../base/registry/balancing-policy.js';
 import type {
@@ -182,7 +183,7 @@ function changed(before: ServiceInfo, options: Options): ServiceSettings {
     routing: changedRouting(before.routing, options),
     minDrainMs: options.minDrainTime,
     minUsable: options.minUsable,
-  };
+  } satisfies AllFields<ServiceSettings>;
 }
 
 function changedChecks(before: readonly HealthCheck[], options: Options): readonly HealthCheck[] {

@@ -1,8 +1,10 @@
 /** Parses the service settings that the state machine needs. src/core/model/service-settings.ts defines the format. */
 
+import type { AllFields } from '../../../base/all-fields.js';
 import { isObject, type JsonObject, objectBytes, parseObject } from '../../../base/json/json-object.js';
 import { since } from '../../../base/levels.js';
 import type { SelfPreservationSettings } from '../../../base/registry/self-preservation.js';
+import type { ServiceSettings } from '../../../wire/proto/gen/quorate.js';
 import { selfPreservationDefaults } from '../../model/service-settings.js';
 
 export interface MachineSettings {
@@ -32,7 +34,12 @@ export function parseSettings(json: Uint8Array): MachineSettings {
   };
 }
 
-const keptSince = { routing: since.serviceRouting, minDrainMs: since.minDrainTime, minUsable: since.minUsable };
+/** Every client can send the omitted fields. A new one must be kept, or an older client's write would remove it. */
+const keptSince = {
+  routing: since.serviceRouting,
+  minDrainMs: since.minDrainTime,
+  minUsable: since.minUsable,
+} satisfies AllFields<ServiceSettings, 'namespace' | 'name' | 'version' | 'guard' | 'policy' | 'checks'>;
 
 /** Adds the stored value of each setting that older clients cannot send, unless the new settings have one. */
 export function withKeptSettings(json: Uint8Array, stored: Uint8Array, level: number): Uint8Array {

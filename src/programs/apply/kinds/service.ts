@@ -1,9 +1,10 @@
 import * as z from 'zod';
+import type { AllFields } from '../../../base/all-fields.js';
 import { present } from '../../../base/assert.js';
 import { concurrently } from '../../../base/async/concurrently.js';
 import { balancingPolicyNames, defaultBalancingPolicy } from '../../../base/registry/balancing-policy.js';
 import { retryCodes } from '../../../base/registry/traffic.js';
-import type { ServiceInfo, ServiceSettings } from '../../../client/index.js';
+import type { GuardSettings, Routing, ServiceInfo, ServiceSettings } from '../../../client/index.js';
 import { settingsMessage } from '../../../client/registry/service.js';
 import { checkSettings, selfPreservationDefaults } from '../../../core/model/service-settings.js';
 import { checkNamespace, checkServiceName } from '../../../core/model/validate.js';
@@ -30,7 +31,7 @@ const spec = z.strictObject({
       atLeast: positive.optional(),
       window: duration.optional(),
       hold: duration.optional(),
-    })
+    } satisfies AllFields<GuardSettings, 'windowMs' | 'holdMs'>)
     .optional(),
 });
 type Spec = z.infer<typeof spec>;
@@ -105,12 +106,15 @@ function canonical({
       policy,
       checks,
       hashHeader: hashHeader?.toLowerCase(),
-      retry: retry && { maxAttempts: retry.maxAttempts ?? 3, codes: codes.length > 0 ? codes : ['UNAVAILABLE'] },
+      retry: retry && {
+        maxAttempts: retry.maxAttempts ?? 3,
+        codes: codes.length > 0 ? codes : ['UNAVAILABLE' as const],
+      },
       split,
       minDrain,
       minUsable,
       selfPreservation: withoutDefaults(selfPreservation, selfPreservationOf(selfPreservationDefaults)),
-    },
+    } satisfies AllFields<Service>,
     { policy: defaultBalancingPolicy },
   );
 }
@@ -136,7 +140,7 @@ function currentService({
     minDrain: durationText(minDrainMs),
     minUsable,
     selfPreservation: selfPreservationOf(selfPreservation),
-  });
+  } satisfies AllFields<Service>);
 }
 
 /** Sets every field, because the cluster keeps some of those that a request omits. */
@@ -154,9 +158,9 @@ function settingsOf({
   return {
     policy,
     checks: checks?.map(checkRequest),
-    routing: { hashHeader, retry, split },
+    routing: { hashHeader, retry, split } satisfies AllFields<Routing>,
     minDrainMs: durationMs(minDrain),
     minUsable,
     guard: { ...preservation, windowMs: durationMs(window), holdMs: durationMs(hold) },
-  };
+  } satisfies AllFields<ServiceSettings>;
 }

@@ -1,4 +1,7 @@
 /** Computes load balancing for HTTP clients, so that they need not implement the rules of base/registry/traffic.ts. */
+
+import type { AllFields } from '../../../base/all-fields.js';
+import type { AssignedField } from '../../../base/registry/assigned-field.js';
 import { defaultBalancingPolicy, isBalancingPolicyName } from '../../../base/registry/balancing-policy.js';
 import {
   balancingZoneOf,
@@ -12,12 +15,24 @@ import { isUsable } from '../../../core/model/instance.js';
 import { healthName, statusName } from '../../../core/model/instance-status.js';
 import type { ResolvedSettings } from '../../../core/model/service-settings.js';
 import { rowOf } from '../../../server/registry/instance-row.js';
+import type { Endpoint } from '../../../wire/http/services.js';
 import type { Instance } from '../../../wire/proto/gen/quorate.js';
 
-export function endpointOf(instance: Instance): object {
+export function endpointOf(instance: Instance): Record<keyof Endpoint | 'usable', unknown> {
   const { id, address, port, ports, weight, zone, version, metadata, status, health } = instance;
   const names = { status: statusName(status), health: healthName(health), usable: isUsable(instance) };
-  return { id, address, port, ports, weight, zone, version, metadata, ...names, origin: instance.origin ?? undefined };
+  return {
+    id,
+    address,
+    port,
+    ports,
+    weight,
+    zone,
+    version,
+    metadata,
+    ...names,
+    origin: instance.origin ?? undefined,
+  } satisfies AllFields<Instance, AssignedField | 'namespace' | 'service' | 'checks' | 'protocolFields'>;
 }
 
 /** Yields the instances that get the requests of a caller in `zone`. Instances without a main port get none. */

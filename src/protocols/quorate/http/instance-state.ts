@@ -1,5 +1,6 @@
 /** Derives an instance's display state and its most recent event. */
 
+import type { AllFields } from '../../../base/all-fields.js';
 import { defaultStatus, type StatusName, statusName } from '../../../core/model/instance-status.js';
 import type { InstanceRow } from '../../../server/registry/instance-row.js';
 import type { Instance, InstanceEvent } from '../../../wire/http/services.js';
@@ -26,10 +27,10 @@ export function causeOf(row: InstanceRow): Pick<Instance, 'reason' | 'sinceMs'> 
   return { reason: row.healthReason, sinceMs: Math.max(row.healthChangedAtMs, row.statusChangedAtMs) };
 }
 
+type OwnFields = Omit<Instance, 'state' | 'called' | 'share' | 'excludedBy' | 'replacedBy' | 'metadata' | 'origin'>;
+
 /** Returns the fields that depend on nothing but the row. */
-export function ownFieldsOf(
-  row: InstanceRow,
-): Omit<Instance, 'state' | 'called' | 'share' | 'excludedBy' | 'replacedBy' | 'metadata'> {
+export function ownFieldsOf(row: InstanceRow): OwnFields {
   const { id, address, port, ports, weight, zone, version, revision, status, health, mark: set } = row;
   const { registeredAtMs, healthReason, healthChangedAtMs, statusReason, statusChangedAtMs } = row;
   const endpoint = { id, address, port, ports, weight, zone, version, revision, status, health };
@@ -41,7 +42,14 @@ export function ownFieldsOf(
     ? { ownWeight: row.weightOverride.ownWeight, by: row.weightOverride.operatorName, atMs: row.weightOverride.setAtMs }
     : undefined;
   const ownStatus = override ? nameOf(row.ownStatus) : status;
-  return { ...endpoint, ...causeOf(row), ...history, mark: override, ownStatus, weightOverride };
+  return {
+    ...endpoint,
+    ...causeOf(row),
+    ...history,
+    mark: override,
+    ownStatus,
+    weightOverride,
+  } satisfies AllFields<OwnFields>;
 }
 
 function nameOf(status: number): StatusName {

@@ -1,4 +1,6 @@
+import type { AllFields } from '../../../base/all-fields.js';
 import type { LeaseId } from '../../../base/ids.js';
+import type { AssignedField } from '../../../base/registry/assigned-field.js';
 import { currentVersion, previousVersion } from '../../../core/machine/kv/range-query.js';
 import type { StateMachine } from '../../../core/machine/state-machine.js';
 import { statusName, statusOfName } from '../../../core/model/instance-status.js';
@@ -17,7 +19,7 @@ import { type InstanceName, notRegistered, renewInstance } from '../../../server
 import type { ServiceIndex } from '../../../server/registry/service-index.js';
 import { readInstance } from '../../../server/registry/stored-instance.js';
 import type { Drain, InstanceDetails, InstanceEvent } from '../../../wire/http/services.js';
-import { registryService } from '../../../wire/proto/gen/quorate.js';
+import { type Instance as InstanceMessage, registryService } from '../../../wire/proto/gen/quorate.js';
 import { awaitSubscribers, type DrainProgress, drain } from '../drain.js';
 import { onDeregister, onRegister, onSetStatus, onSetWeight } from '../registry.js';
 import { serviceSettings } from '../service.js';
@@ -44,7 +46,7 @@ export function instanceRoutes({ replica, log }: Calls, index: ServiceIndex) {
     'PUT /services/{namespace}/{service}/instances/{id}': native(
       registryService.register,
       onRegister,
-      ({ status, checks, lease, ttlMs, shared = true, requestId, ...fields }) => {
+      ({ lease, ttlMs, shared = true, requestId, ...fields }) => {
         if (lease !== undefined && ttlMs !== undefined)
           throw invalidField('ttlMs', 'must not be set together with lease, which keeps its TTL');
         if (fields.weight === 0 && !hasWarnedAboutWeight) {
@@ -54,7 +56,21 @@ export function instanceRoutes({ replica, log }: Calls, index: ServiceIndex) {
             "a registration has the weight 0, which selects the default of 100; to stop an instance's traffic, drain it",
           );
         }
-        const instance = { ...fields, status: statusOfName(status), checks: checks?.map(checkMessage) };
+        const { namespace, service, id, address, port, ports, weight, zone, version, metadata } = fields;
+        const instance = {
+          namespace,
+          service,
+          id,
+          address,
+          port,
+          ports,
+          weight,
+          zone,
+          version,
+          metadata,
+          status: statusOfName(fields.status),
+          checks: fields.checks?.map(checkMessage),
+        } satisfies AllFields<InstanceMessage, AssignedField | 'origin' | 'protocolFields'>;
         return { instance, lease, ttlMs: ttlMs ?? defaultTtlMs, shared, requestId };
       },
       (response) => ({ ...written(response), lease: response.lease, ttlMs: response.ttlMs }),

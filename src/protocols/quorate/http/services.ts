@@ -1,3 +1,4 @@
+import type { AllFields } from '../../../base/all-fields.js';
 import { encodeWhole } from '../../../base/async/steps.js';
 import { jsonList, jsonObject } from '../../../base/json/json-pieces.js';
 import { need } from '../../../core/model/grant.js';
@@ -9,7 +10,12 @@ import { readEach } from '../../../server/paging/walk.js';
 import type { CheckRunner } from '../../../server/registry/check-change.js';
 import type { ServiceIndex } from '../../../server/registry/service-index.js';
 import type { Check, ServiceName } from '../../../wire/http/services.js';
-import { type HealthCheck, type HealthCheckIn, registryService } from '../../../wire/proto/gen/quorate.js';
+import {
+  type HealthCheck,
+  type HealthCheckIn,
+  registryService,
+  type ServiceSettings,
+} from '../../../wire/proto/gen/quorate.js';
 import { editableSettings, onPutService } from '../service.js';
 import { authorOf, freshnessOf, published, readOf } from './fields.js';
 import { describerOf, summarize, visibleServices } from './listed-service.js';
@@ -68,7 +74,7 @@ export function serviceRoutes(index: ServiceIndex, runner: CheckRunner) {
           routing: { ...routing, retry: routing.retry ?? undefined },
           minDrainMs,
           minUsable,
-        });
+        } satisfies AllFields<ServiceSettings, 'namespace' | 'name'>);
       });
     }),
     'PUT /services/{namespace}/{service}/settings': native(
@@ -92,7 +98,16 @@ export function serviceRoutes(index: ServiceIndex, runner: CheckRunner) {
         },
         call,
       ) => ({
-        settings: { namespace, name, policy, guard, checks: checks?.map(checkMessage), routing, minDrainMs, minUsable },
+        settings: {
+          namespace,
+          name,
+          policy,
+          guard,
+          checks: checks?.map(checkMessage),
+          routing,
+          minDrainMs,
+          minUsable,
+        } satisfies AllFields<ServiceSettings, 'version'>,
         ifVersion,
         tryChecks: !force,
         override,
