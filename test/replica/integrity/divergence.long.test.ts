@@ -124,7 +124,7 @@ describe('the disk comparison', () => {
       await cluster.tick();
     }
     expect(alarms()).toEqual(['', '', '']);
-    const passed = cluster.leader?.running.components.consistencyCheck['pass']['from'];
+    const passed = cluster.leader?.running.components.consistencyCheck['scanPacer']['from'];
     expect(passed?.length).toBeGreaterThan(0);
   });
 });
