@@ -220,51 +220,68 @@ export function isInGeneration(key: Buffer, prefix: number, generation: number):
   return key.length >= GENERATION_BYTES && key[0] === prefix && key.readUInt32BE(1) === generation;
 }
 
-/** Describes a key for error messages. */
+/** Describes a key for error messages. A malformed key is shown in hex, because its first bytes prove nothing. */
 export function describeKey(key: Buffer): string {
-  const generation = key.length >= GENERATION_BYTES ? key.readUInt32BE(1) : 0;
-  switch (key[0]) {
-    case Prefix.log:
-      return `log entry ${indexOf(key) ?? key.toString('hex')}`;
-    case Prefix.start:
-      return `the log start record (generation ${generation})`;
-    case Prefix.boots:
-      return 'the boot counter';
-    case Prefix.generation:
-      return 'the generation record';
-    case Prefix.hardState:
-      return 'the Raft hard state';
-    case Prefix.identity:
-      return 'the identity record';
-    case Prefix.machine:
-      return describeMachine(key);
-    default:
-      return `the record with key ${key.toString('hex')}`;
-  }
+  return describeWellFormed(key) ?? `the record with key ${key.toString('hex')}`;
 }
 
-function describeMachine(key: Buffer): string {
+function describeWellFormed(key: Buffer): string | undefined {
+  if (key.equals(keys.boots)) return 'the boot counter';
+  if (key.equals(keys.generation)) return 'the generation record';
+  if (key.equals(keys.hardState)) return 'the Raft hard state';
+  if (key.equals(keys.identity)) return 'the identity record';
+  if (key[0] === Prefix.machine) return describeMachine(key);
+  if (key[0] === Prefix.start && key.length === GENERATION_BYTES)
+    return `the log start record (generation ${key.readUInt32BE(1)})`;
+  const index = key[0] === Prefix.log ? indexOf(key) : undefined;
+  return index === undefined ? undefined : `log entry ${index}`;
+}
+
+function describeMachine(key: Buffer): string | undefined {
+  const name = key.toString('utf8', GENERATION_BYTES + 1);
   switch (key[GENERATION_BYTES]) {
     case RecordKind.state:
-      return "the state machine's metadata";
+      return name === '' ? "the state machine's metadata" : undefined;
     case RecordKind.lease:
       return `lease ${key.toString('latin1', GENERATION_BYTES + 1)}`;
     case RecordKind.znode:
-      return `the record of the znode ${JSON.stringify(key.toString('utf8', GENERATION_BYTES + 1))}`;
-    case RecordKind.origin:
-      return `the origin record of member ${originOf(key) ?? '?'}`;
+      return `the record of the znode ${JSON.stringify(name)}`;
+    case RecordKind.origin: {
+      const member = originOf(key);
+      return member === undefined ? undefined : `the origin record of member ${member}`;
+    }
     case RecordKind.request:
-      return `the request record ${JSON.stringify(key.toString('utf8', GENERATION_BYTES + 1))}`;
+      return `the request record ${JSON.stringify(name)}`;
     case RecordKind.bulk:
-      return `the record of the bulk stream ${JSON.stringify(key.toString('utf8', GENERATION_BYTES + 1))}`;
+      return `the record of the bulk stream ${JSON.stringify(name)}`;
     case RecordKind.named:
-      return 'a user, role or token record';
+      return describeNamed(name);
     case RecordKind.version: {
       const ref = versionRefOf(key);
-      return ref ? `the version of revision ${ref.revision} (change ${ref.sub})` : `a version (${key.toString('hex')})`;
+      return ref && `the version of revision ${ref.revision} (change ${ref.sub})`;
     }
     default:
-      return `the record with key ${key.toString('hex')}`;
+      return undefined;
+  }
+}
+
+/** Most names speak for themselves, as `user/ann` does. */
+function describeNamed(name: string): string {
+  const quoted = JSON.stringify(name);
+  switch (name.split('/', 1)[0]) {
+    // These two are named after a token's hash, which does not belong in a log.
+    case 'token':
+      return 'the record of a token';
+    case 'revoked':
+      return 'the record of a revoked token';
+    case 'change':
+      return `the timeline record ${quoted}`;
+    case 'timeline':
+      return 'the era record';
+    case 'key':
+      return `the signing key record ${quoted}`;
+    default:
+      return `the record ${quoted}`;
   }
 }
 
