@@ -10,6 +10,7 @@ setAsideExtraCertificates();
 const all = 'test/**/*.test.ts';
 /** `npm test` leaves these out. They share the quick tests' projects, because a project's workers load all modules again. */
 const medium = 'test/**/*.medium.test.ts';
+const notMedium = 'test/**/!(*.medium).test.ts';
 /** Slow, or in need of a program other than Node.js. */
 const long = 'test/**/*.long.test.ts';
 /** Fakes timers or measures its process, and so needs a process of its own. */
@@ -26,8 +27,11 @@ const drills = ['test/drills/**/*.long.test.ts', 'test/clients/contract.long.tes
 /** Watch mode and coverage follow the source files. */
 const needsSources = !process.argv.includes('run') || process.argv.some((word) => word.startsWith('--coverage'));
 
-/** `npm test` passes `--mode=quick`, because Vitest does not apply `--exclude` to projects. */
-const leftOut = process.argv.includes('--mode=quick') ? [medium] : [];
+/** `npm test` and `test:medium` pass a mode, because Vitest does not apply `--exclude` to projects. */
+const leftOut = [
+  ...(process.argv.includes('--mode=quick') ? [medium] : []),
+  ...(process.argv.includes('--mode=medium') ? [notMedium] : []),
+];
 
 const project = (name: string, include: string[], exclude: string[], options: TestUserConfig = {}) =>
   ({

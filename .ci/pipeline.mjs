@@ -19,6 +19,9 @@ const workers = (count) => ({ VITEST_MAX_WORKERS: String(count) });
 const withNodeIn = (directory) => ({ PATH: `${directory}${path.delimiter}${process.env.PATH}` });
 const build = ['node', 'tools/build.mjs'];
 const check = ['npm', 'run', 'check'];
+/** The README's command. */
+const quickTests = ['npm', 'test', '--'];
+const mediumTests = ['npm', 'run', 'test:medium', '--'];
 const shortTests = ['npm', 'run', 'test:short', '--'];
 const runtimeTests = () => execFileSync('node', ['.ci/runtime-tests.mjs'], { encoding: 'utf8' }).trim().split('\n');
 /** Partitions the leader and kills a member. */
@@ -27,7 +30,7 @@ const chaos = ts('test/chaos/main.ts', '--minutes 0.25 --seed 50');
 const pipelines = {
   /** Needs only Node.js and a full clone. */
   async short() {
-    await Promise.all([tests('short', shortTests, { isLive: true }), step('check', withPriority(19, check))]);
+    await Promise.all([quickThenMedium(), step('check', withPriority(19, check))]);
     const core = ['core/', 'replica/', 'storage/', 'fuzz/'];
     const clusters = ['restart', 'snapshot', 'watch', 'secure-cluster', 'cross-protocol'].map((name) => `e2e/${name}.`);
     const files = [...core, ...clusters].map((name) => `test/${name}`);
@@ -40,7 +43,7 @@ const pipelines = {
   async full() {
     const hostNode = withHostNode();
     const background = step('check', withPriority(19, check)).then(() => simulate(8, 200));
-    await tests('short', shortTests, { isLive: true });
+    await quickThenMedium();
     // On a slow host, four files at once starve members until requests miss their default timeout.
     await tests('long', projects('long'), { isLive: true, env: { ...hostNode, ...workers(3) } });
     await tests('isolated', projects('long-isolated', 'long-mocked'), { isLive: true, env: workers(3) });
@@ -90,6 +93,11 @@ function tests(name, command, { env, ...options } = {}) {
   counted.push(name);
   const reporters = ['--reporter=default', '--reporter=json', `--outputFile.json=${fileOf(name, 'json')}`];
   return step(name, [...command, ...reporters], { ...options, env: { ...env, QUORATE_CPU_FILE: fileOf(name, 'cpu') } });
+}
+
+async function quickThenMedium() {
+  await tests('quick', quickTests, { isLive: true });
+  await tests('medium', mediumTests, { isLive: true });
 }
 
 /** Fixed seeds make the result depend only on the change under test. */

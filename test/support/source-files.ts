@@ -40,7 +40,8 @@ export function parseSource(file: string, text: string): SourceFile {
 export function resolveImport(file: string, specifier: string): string | undefined {
   if (!specifier.startsWith('.')) return undefined;
   const target = path.posix.join(path.posix.dirname(file), specifier).replace(/\.js$/, '.ts');
-  return existsSync(path.join(root, `${target}x`)) ? `${target}x` : target;
+  // Only the console has .tsx files.
+  return target.startsWith('src/console/') && existsSync(path.join(root, `${target}x`)) ? `${target}x` : target;
 }
 
 function importsOf(code: string): Import[] {
@@ -57,7 +58,7 @@ function importsOf(code: string): Import[] {
 /** Removes comments and leaves strings and templates intact. */
 export function withoutComments(text: string): string {
   return text.replace(
-    /(\/\/[^\n]*|\/\*[\s\S]*?\*\/)|('(?:[^'\\\n]|\\.)*'|"(?:[^"\\\n]|\\.)*"|`(?:[^`\\]|\\[\s\S])*`|(?<=[=(,:[!&|?{};\n]\s*)\/(?![*/])(?:[^/\\\n[]|\\.|\[(?:[^\]\\\n]|\\.)*\])+\/)/g,
+    /(\/\/[^\n]*|\/\*[\s\S]*?\*\/)|('(?:[^'\\\n]|\\.)*'|"(?:[^"\\\n]|\\.)*"|`(?:[^`\\]|\\[\s\S])*`|\/(?<=[=(,:[!&|?{};\n]\s*\/)(?![*/])(?:[^/\\\n[]|\\.|\[(?:[^\]\\\n]|\\.)*\])+\/)/g,
     (_match, _comment, literal: string | undefined) => literal ?? '',
   );
 }

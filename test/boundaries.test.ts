@@ -80,19 +80,20 @@ function isIn(folder: string, file: string): boolean {
   return file.startsWith(`src/${folder}/`);
 }
 
+const targets = new Map<SourceFile, readonly (string | undefined)[]>();
+
 function importedFiles(file: SourceFile, alsoTypes: boolean): string[] {
-  return file.imports.flatMap(({ specifier, typeOnly }) => {
-    const target = resolveImport(file.path, specifier);
-    return target === undefined || (typeOnly && !alsoTypes) ? [] : [target];
-  });
+  const resolved = targets.get(file) ?? file.imports.map(({ specifier }) => resolveImport(file.path, specifier));
+  targets.set(file, resolved);
+  return resolved.filter((target, at): target is string => !!target && (alsoTypes || !file.imports[at]?.typeOnly));
 }
 
 function packagesOf(file: SourceFile): string[] {
   return file.imports.filter(({ specifier }) => !specifier.startsWith('.')).map(({ specifier }) => specifier);
 }
 
-/** Returns all files that a file loads at run time, transitively. */
-function loadedWith(start: SourceFile): Set<string> {
+/** Returns all files that these files load at run time, transitively. */
+function loadedWith(starts: readonly SourceFile[]): Set<string> {
   const seen = new Set<string>();
   const visit = (path: string) => {
     if (seen.has(path)) return;
@@ -100,7 +101,7 @@ function loadedWith(start: SourceFile): Set<string> {
     const file = byPath.get(path);
     if (file) for (const next of importedFiles(file, false)) visit(next);
   };
-  visit(start.path);
+  for (const { path } of starts) visit(path);
   return seen;
 }
 
@@ -300,7 +301,7 @@ describe.each(Object.entries(pure))('src/%s is pure', (folder, packages) => {
   const own = files.filter(({ path }) => isIn(folder, path));
 
   it('loads only pure modules and its allowed packages', () => {
-    const loaded = new Set(own.flatMap((file) => [...loadedWith(file)]));
+    const loaded = loadedWith(own);
     // The subdirectories of gen contain only enums and types. The codecs are in the modules next to them.
     const isPure = (path: string) => isIn('core', path) || isIn('base', path) || /\/gen\/.+\//.test(path);
     const wrong = [...loaded].filter((path) => !isPure(path));
