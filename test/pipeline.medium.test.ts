@@ -33,6 +33,10 @@ test('files that mock a module are named so', () => {
   expect(testFiles(/vi\.(mock|doMock)\(/, /\.mocked\./)).toEqual([]);
 });
 
+test('files take their seeds from chosenSeeds', () => {
+  expect(testFiles(/process\.env\.\w*SEED|SEED.*= process\.env/, /^pipeline\./)).toEqual([]);
+});
+
 /** Runs a script of .ci in a directory that has only these files. */
 function runAmong(files: Record<string, string>, script: string, ...args: string[]) {
   const cwd = mkdtempSync(path.join(tmpdir(), 'quorate-'));

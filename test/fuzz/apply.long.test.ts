@@ -11,6 +11,7 @@ import { decodeCommand, encodeCommand } from '../../src/replica/codec/command-co
 import { basePath, setBasePaths } from '../protocols/zookeeper/curator-nodes.js';
 import { startApi } from '../server/api-client.js';
 import { freeNacosPort, freePort } from '../support/ports.js';
+import { chosenSeeds, noteSeed } from '../support/seeds.js';
 import { clientId, SsoProvider } from '../support/sso-provider.js';
 import { operations, prepare, randomCaseOf, runCase, type Scene, sharedNumbers } from './cases.js';
 import { writeKeyFile } from './key-file.js';
@@ -69,11 +70,11 @@ it('every unmutated sample request is accepted', async () => {
   expect({ rejected, errors }).toEqual({ rejected: byIssuer.map((text) => expect.stringMatching(text)), errors: [] });
 });
 
-it('applying an accepted command never throws', async () => {
+it.each(chosenSeeds([1]))('applying an accepted command never throws (seed %i)', async (seed) => {
+  noteSeed(seed);
   const { replica, scene, errors } = await startMember();
   const apply = vi.spyOn(replica.machine, 'apply');
   const writes = operations.filter(({ name }) => !/^(?:dns|xds) | GET |Watch|watch|bserve/.test(name));
-  const seed = Number(process.env.FUZZ_SEED ?? 1);
   // Cases build on each other's records, so a failing case is reported without shrinking.
   const steps = fc.sample(fc.tuple(randomCaseOf(writes), fc.nat(500)), { seed, numRuns: 1_500, unbiased: true });
   let commands = 0;

@@ -7,6 +7,7 @@ import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import { afterEach, expect, test } from 'vitest';
 import { seededRandom } from '../../src/base/random.js';
+import { chosenSeeds, noteReplay } from '../support/seeds.js';
 import { Directories } from './directories.js';
 
 const child = fileURLToPath(new URL('./crash-child.mjs', import.meta.url));
@@ -50,9 +51,12 @@ async function runAndKill(directory: string, seed: number, allowed: readonly str
 const rounds = Number(process.env.CRASH_ROUNDS ?? 10);
 
 // The timeout only catches hangs.
-test(`acknowledged writes survive ${rounds} kills`, { timeout: rounds * 60_000 }, async () => {
+const timeout = rounds * 60_000;
+
+test.for(chosenSeeds([7]))(`acknowledged writes survive ${rounds} kills (seed %i)`, { timeout }, async (seed) => {
+  noteReplay((file) => `SEED=${seed} CRASH_ROUNDS=${rounds} npx vitest run ${file}`);
   const directory = await directories.make();
-  const random = seededRandom(Number(process.env.CRASH_SEED ?? 7));
+  const random = seededRandom(seed);
   let allowed: readonly string[] = ['{"last":0,"lastTerm":0,"start":0,"applied":0,"term":0}'];
   let acknowledged = 0;
   for (let round = 0; round < rounds; round++) {

@@ -1,6 +1,6 @@
 /**
  * Runs seeded operations on real LevelDB files and on a Map, and compares them. The simulator's disk is a fake, so only
- * this test sees what LevelDB's compactions do under long reads. SEEDS=1-200 runs other seeds.
+ * this test sees what LevelDB's compactions do under long reads.
  */
 import { ClassicLevel } from 'classic-level';
 import { describe, expect, onTestFinished, test } from 'vitest';
@@ -11,6 +11,7 @@ import { LevelDisk } from '../../src/storage/leveldb.js';
 import { DirectFiles } from '../../src/storage/leveldb-files/direct-reader.js';
 import { verifyFiles } from '../../src/storage/leveldb-files/verify.js';
 import { removeDirectory, temporaryDirectory } from '../../src/testing/cleanup.js';
+import { chosenSeeds, noteSeed, seedRange } from '../support/seeds.js';
 
 /** The smallest memtable and table that LevelDB accepts. */
 const sizes = { writeBufferSize: 64 * 1024, maxFileSize: 2 ** 20 };
@@ -137,15 +138,13 @@ async function live(run: Run, open: (directory: string) => Promise<Database>, is
 }
 
 function start(seed: number): Run {
+  noteSeed(seed);
   const directory = temporaryDirectory();
   onTestFinished(() => removeDirectory(directory));
   return { random: seededRandom(seed), directory, model: new Map(), written: 0 };
 }
 
-const [first = 1, last = first] = (process.env.SEEDS ?? '1-4').split('-').map(Number);
-const seeds = Array.from({ length: last - first + 1 }, (_, i) => first + i);
-
-describe.each(seeds)('seed %i', (seed) => {
+describe.each(chosenSeeds(seedRange(1, 4)))('seed %i', (seed) => {
   test('reads return what was written, through long scans, backups, rewrites and restarts', async () => {
     const run = start(seed);
     for (let life = 0; life < 3; life++) await live(run, openCurrent);

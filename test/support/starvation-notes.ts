@@ -1,15 +1,10 @@
 /** A Vitest setup file. If a test or hook fails while members ran, its errors say how long everything was kept waiting. */
-import { aroundAll, beforeEach, type RunnerTask, type RunnerTestSuite, type TestError, TestRunner } from 'vitest';
+import { aroundAll, beforeEach, type RunnerTask, type RunnerTestSuite, TestRunner } from 'vitest';
+import { type ReportedError, rewriteError } from './rewrite-error.js';
 import { measureWaits, type Waits, withWaits } from './starvation.js';
 
-function addNote(error: Pick<TestError, 'message'> & { stack?: string | undefined }, waits: Waits): void {
-  if (waits.members.length === 0) return;
-  // The terminal shows the message, and the JSON report has the stack. Either may be a getter, as in a DOMException.
-  for (const key of ['message', 'stack'] as const) {
-    const text = error[key];
-    if (typeof text === 'string')
-      Reflect.defineProperty(error, key, { value: withWaits(text, waits), writable: true, configurable: true });
-  }
+function addNote(error: ReportedError, waits: Waits): void {
+  if (waits.members.length > 0) rewriteError(error, (text) => withWaits(text, waits));
 }
 
 beforeEach(({ onTestFailed }) => {

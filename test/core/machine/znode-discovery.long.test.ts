@@ -19,6 +19,7 @@ import { ROOT } from '../../../src/core/model/znode-path.js';
 import { decodeZnode, encodeZnode } from '../../../src/storage/znode-record.js';
 import { basePath, curatorNode, setBasePaths } from '../../protocols/zookeeper/curator-nodes.js';
 import { RandomCalls } from '../../protocols/zookeeper/random-calls.js';
+import { chosenSeeds, noteSeed } from '../../support/seeds.js';
 import * as make from './builders.js';
 import { batchFor, Driver, WALL } from './driver.js';
 
@@ -126,49 +127,47 @@ function checkAgreement(machine: StateMachine, paths: readonly BasePath[]): stri
   return [...expected.values()];
 }
 
-test.each(Array.from({ length: Number(process.env.ZNODE_SEEDS ?? 1) }, (_, at) => at))(
-  'znodes and instances always agree (seed %i)',
-  (seed) => {
-    const dice = new RandomCalls(seededRandom(seed), '');
-    const driver = new Driver(0, { ...limits, expiriesPerEntry: 3, instancesPerRevision: 2 });
-    const { machine } = driver;
-    driver.level = KNOWN_LEVEL;
-    let paths = [basePath('/s')];
-    driver.run(setBasePaths(...paths));
-    const seen = new Set<string>();
-    for (let step = 1; step < 250; step++) {
-      const before = visibleOf(machine);
-      const commands = dice.some(3, () => commandBy(dice, machine));
-      if (dice.random() < 0.08) {
-        paths = dice.pick(settings);
-        commands.unshift(setBasePaths(...paths));
-      }
-      const requests = commands.map((command) => ({ command, requestId: '' }));
-      const batch = { ...batchFor(machine, requests), clock: clusterTime(step * 1_000), wallMs: WALL + step };
-      const applied = driver.apply(batch);
-      for (const { changes } of applied.changes) {
-        expect(new Set(changes.map(({ current }) => current.key)).size).toBe(changes.length);
-        for (const { current } of changes)
-          if (current.lease !== NO_LEASE && machine.leaseOf(current.key) === current.lease)
-            expect(machine.leaseTimes(current.lease)).toBeDefined();
-      }
-
-      const after = visibleOf(machine);
-      for (const { type, path } of applied.znodeEvents) {
-        expect(before.has(path), path).toBe(type !== EventType.created);
-        if (type === EventType.deleted) before.delete(path);
-        else before.set(path, after.get(path) ?? '');
-      }
-      expect(before).toEqual(after);
-      for (const record of driver.storage.znodes.values()) {
-        expect(decodeZnode(encodeZnode(record))).toEqual(record);
-        expect(Math.max(record.mzxid, record.pzxid)).toBeLessThanOrEqual(machine.revision);
-      }
-      if (!machine.status().backlog) for (const kind of checkAgreement(machine, paths)) seen.add(kind);
+test.each(chosenSeeds([0]))('znodes and instances always agree (seed %i)', (seed) => {
+  noteSeed(seed);
+  const dice = new RandomCalls(seededRandom(seed), '');
+  const driver = new Driver(0, { ...limits, expiriesPerEntry: 3, instancesPerRevision: 2 });
+  const { machine } = driver;
+  driver.level = KNOWN_LEVEL;
+  let paths = [basePath('/s')];
+  driver.run(setBasePaths(...paths));
+  const seen = new Set<string>();
+  for (let step = 1; step < 250; step++) {
+    const before = visibleOf(machine);
+    const commands = dice.some(3, () => commandBy(dice, machine));
+    if (dice.random() < 0.08) {
+      paths = dice.pick(settings);
+      commands.unshift(setBasePaths(...paths));
     }
-    expect(seen.size).toBeGreaterThan(1);
-  },
-);
+    const requests = commands.map((command) => ({ command, requestId: '' }));
+    const batch = { ...batchFor(machine, requests), clock: clusterTime(step * 1_000), wallMs: WALL + step };
+    const applied = driver.apply(batch);
+    for (const { changes } of applied.changes) {
+      expect(new Set(changes.map(({ current }) => current.key)).size).toBe(changes.length);
+      for (const { current } of changes)
+        if (current.lease !== NO_LEASE && machine.leaseOf(current.key) === current.lease)
+          expect(machine.leaseTimes(current.lease)).toBeDefined();
+    }
+
+    const after = visibleOf(machine);
+    for (const { type, path } of applied.znodeEvents) {
+      expect(before.has(path), path).toBe(type !== EventType.created);
+      if (type === EventType.deleted) before.delete(path);
+      else before.set(path, after.get(path) ?? '');
+    }
+    expect(before).toEqual(after);
+    for (const record of driver.storage.znodes.values()) {
+      expect(decodeZnode(encodeZnode(record))).toEqual(record);
+      expect(Math.max(record.mzxid, record.pzxid)).toBeLessThanOrEqual(machine.revision);
+    }
+    if (!machine.status().backlog) for (const kind of checkAgreement(machine, paths)) seen.add(kind);
+  }
+  expect(seen.size).toBeGreaterThan(1);
+});
 
 test('a store that was salvaged with base paths but no znode records still derives znodes', () => {
   const driver = new Driver();

@@ -12,6 +12,7 @@ import { writesOf } from '../../../src/replica/codec/bulk-codec.js';
 import { decodeCommand, encodeCommand } from '../../../src/replica/codec/command-codec.js';
 import { decodeZnode, encodeZnode } from '../../../src/storage/znode-record.js';
 import { RandomCalls } from '../../protocols/zookeeper/random-calls.js';
+import { chosenSeeds, noteSeed } from '../../support/seeds.js';
 import { compact, del, key, leaseId, put, revoke } from './builders.js';
 import { batchFor, Driver, WALL } from './driver.js';
 
@@ -62,9 +63,10 @@ function pathsOf(machine: StateMachine, path = ROOT): Key[] {
   return [path, ...[...machine.znodes.children.of(path)].flatMap((child) => pathsOf(machine, child))].sort();
 }
 
-test.each(Array.from({ length: Number(process.env.ZNODE_SEEDS ?? 3) }, (_, at) => at))(
+test.each(chosenSeeds([0, 1, 2]))(
   'the events describe the znode tree, and commands and records survive their codecs (seed %i)',
   (seed) => {
+    noteSeed(seed);
     const dice = new RandomCalls(seededRandom(seed), '');
     const driver = new Driver();
     const { machine } = driver;

@@ -3,6 +3,7 @@ import { afterEach, beforeEach, expect, test } from 'vitest';
 import { ErrorCode, Flag, FrameType, preface, Setting } from '../../../src/net/grpc/frames.js';
 import { OK } from '../../../src/net/grpc/status.js';
 import { TestGrpcServer } from '../../support/grpc-server.js';
+import { chosenSeeds, noteSeed, seedRange } from '../../support/seeds.js';
 import { until } from '../../support/until.js';
 import { TestMethods } from './methods.js';
 import { type Frame, frame, headers, message, RawClient, settings, word } from './raw-client.js';
@@ -34,9 +35,10 @@ interface Planned {
   cancelled: boolean;
 }
 
-test.each([1, 2, 3, 4, 5, 6])(
+test.each(chosenSeeds(seedRange(1, 6)))(
   'random concurrent calls respect flow control and echo correctly (seed %i)',
   async (seed) => {
+    noteSeed(seed);
     const random = randomOf(seed);
     let initialWindow = random(3) === 0 ? 65_535 : 1 + random(3_000);
     client = await RawClient.open(

@@ -1,16 +1,13 @@
-/**
- * Generated edits of Services and pods, which reach the sync late and out of order. KUBERNETES_SEEDS=N runs more seeds,
- * and KUBERNETES_SEED=N only one.
- */
+/** Generated edits of Services and pods, which reach the sync late and out of order. */
 import { seededRandom } from '../../../src/base/random.js';
+import { chosenSeeds, noteSeed, seedRange } from '../../support/seeds.js';
 import { until } from '../../support/until.js';
 import { exported, pod, type Site, test, useCluster } from './fixture.js';
 import { Model } from './model.js';
 
 useCluster();
 
-const { KUBERNETES_SEED: only, KUBERNETES_SEEDS: count = 8 } = process.env;
-const seeds = only ? [Number(only)] : Array.from({ length: Number(count) }, (_, index) => index + 1);
+const seeds = chosenSeeds(seedRange(1, 8));
 const rounds = 6;
 const stepsPerRound = 24;
 const marker = pod(250);
@@ -33,6 +30,7 @@ for (const seed of seeds)
     onTestFailed,
     onTestFinished,
   }) => {
+    noteSeed(seed, { onTestFailed });
     const random = seededRandom(seed);
     const model = new Model(site.api, random);
     onTestFailed(() => console.error(`seed ${seed}:\n${model.journal.slice(-60).join('\n')}`));

@@ -1,16 +1,13 @@
-/**
- * Random changes in both regions and random takeovers, compared with a model after each step. REGION_SEEDS=N runs more
- * seeds, and REGION_SEED=N only one.
- */
+/** Random changes in both regions and random takeovers, compared with a model after each step. */
 import { describe } from 'vitest';
 import { seededRandom } from '../../../src/base/random.js';
+import { chosenSeeds, noteSeed } from '../../support/seeds.js';
 import { never, type Side, test, useRegions } from './fixture.js';
 
 useRegions();
 
 const steps = 30;
-const { REGION_SEED: only, REGION_SEEDS: count = 2 } = process.env;
-const seeds = only ? [Number(only)] : Array.from({ length: Number(count) }, (_, at) => at + 1);
+const seeds = chosenSeeds([1, 2]);
 /** With a failback time of either 0 or an hour, the model needs no clock. */
 const modes = ['prompt', 'sticky', 'always'] as const;
 const statuses = ['UP', 'UP', 'UP', 'DOWN', 'DRAINING', 'STARTING', 'gone'] as const;
@@ -41,7 +38,8 @@ async function change(side: Side, known: Map<string, Status>, id: string, status
 }
 
 describe.concurrent.for(modes)('%s', (mode) => {
-  test.for(seeds)('seed %i', async (seed, { sync, expect }) => {
+  test.for(seeds)('seed %i', async (seed, { sync, expect, onTestFailed }) => {
+    noteSeed(seed, { onTestFailed });
     const { us, eu } = sync;
     const random = seededRandom(seed * modes.length + modes.indexOf(mode));
     const pick = <T>(items: readonly T[]) => items[Math.floor(random() * items.length)] as T;
@@ -103,7 +101,8 @@ function upIn(history: readonly string[]): string[] {
   return [...last.values()].flatMap((entry) => (entry.endsWith('removed') ? [] : entry.replace(' UP', ''))).sort();
 }
 
-test.for(seeds)('an evacuation whose sync comes and goes (seed %i)', async (seed, { sync, expect }) => {
+test.for(seeds)('an evacuation whose sync comes and goes (seed %i)', async (seed, { sync, expect, onTestFailed }) => {
+  noteSeed(seed, { onTestFailed });
   const { us, eu } = sync;
   const random = seededRandom(seed);
   const pick = <T>(items: readonly T[]) => items[Math.floor(random() * items.length)] as T;

@@ -1,18 +1,15 @@
-/**
- * Runs the same random rounds on real ZooKeeper and on three members. ZOOKEEPER_ROUNDS sets the number of rounds and
- * ZOOKEEPER_SEED the first seed.
- */
+/** Runs the same random rounds on real ZooKeeper and on three members. */
 import { setTimeout as pause } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { TestCluster } from '../../support/cluster.js';
+import { chosenSeeds, noteReplay, seedRange } from '../../support/seeds.js';
 import { until } from '../../support/until.js';
 import { Mode } from './calls.js';
 import { Client } from './client.js';
 import { RandomRound, recordedRound } from './random-round.js';
 import { missingZooKeeper, RealZooKeeper } from './real-zookeeper.js';
 
-const rounds = Number(process.env.ZOOKEEPER_ROUNDS ?? 60);
-const first = Number(process.env.ZOOKEEPER_SEED ?? 1);
+const seeds = chosenSeeds(seedRange(1, 60));
 const steps = 100;
 
 if (missingZooKeeper) console.warn(missingZooKeeper);
@@ -59,7 +56,8 @@ describe.skipIf(missingZooKeeper)('comparison with real ZooKeeper', () => {
     await expect(`${lines.join('\n')}\n`).toMatchFileSnapshot(recordedRound.file);
   });
 
-  test.each(Array.from({ length: rounds }, (_, at) => first + at))('seed %i', async (seed) => {
+  test.each(seeds)('seed %i', async (seed) => {
+    noteReplay(() => `SEED=${seed} npm run verify -- zookeeper compare`);
     const play = ({ endpoints }: { endpoints: string[] }) => new RandomRound(endpoints, seed).play(steps);
     const [theirs, ours] = await Promise.all([play(real), play(cluster)]);
     expect(ours.lines).toEqual(theirs.lines);

@@ -1,16 +1,16 @@
 /**
  * Seeded operator mistakes with two clusters of one name. The checks look only at the keys that each directory holds,
- * and at which members stop. For other seeds, set SEEDS, such as SEEDS=100-400.
+ * and at which members stop.
  */
 import { expect, it, onTestFinished } from 'vitest';
 import { limits } from '../../../src/base/limits.js';
 import { seededRandom } from '../../../src/base/random.js';
 import { overrideLimit } from '../../support/override-limit.js';
+import { chosenSeeds, noteSeed, seedRange } from '../../support/seeds.js';
 import { freezeTime } from '../../support/virtual-time.js';
 import { Directory, electionTicks, type Host, World } from './world.js';
 
-const [first = 1, last = first] = (process.env.SEEDS ?? '1-16').split('-').map(Number);
-const seeds = Array.from({ length: last - first + 1 }, (_, at) => first + at);
+const seeds = chosenSeeds(seedRange(1, 16));
 
 /** A member redials within this time, so it has found a peer that has been up for as long. */
 const redialMs = 1_200;
@@ -222,6 +222,7 @@ function hasOtherData({ directory }: Host, historyId: number): boolean {
 }
 
 it.each(seeds)('no member mixes histories, crashes or loses data, with seed %i', async (seed) => {
+  noteSeed(seed);
   freezeTime();
   overrideLimit('silentMemberWaitMs', 3_500);
   const random = seededRandom(seed);

@@ -1,7 +1,8 @@
-/** Concurrent changes in several protocols, with freezes, undos and leader changes. SEEDS sets the number of runs. */
+/** Concurrent changes in several protocols, with freezes, undos and leader changes. */
 import { expect, it } from 'vitest';
 import { seededRandom } from '../../../src/base/random.js';
 import { reasonOf } from '../../../src/client/errors.js';
+import { chosenSeeds, isReplay, noteSeed, seedRange } from '../../support/seeds.js';
 import { secondResponder, undoAll, undoableTypes, violationsOf } from './model/checks.js';
 import { undeclaredIn } from './model/declared.js';
 import { operationsOf, pickFrom, themes } from './model/operations.js';
@@ -9,7 +10,7 @@ import { stateOf } from './model/state.js';
 import { falseTextsIn } from './model/texts.js';
 import { startWorld, type World, web } from './model/world.js';
 
-const seeds = Array.from({ length: Number(process.env.SEEDS ?? themes.length) }, (_, seed) => seed);
+const seeds = chosenSeeds(seedRange(0, themes.length - 1));
 const requests = 150;
 const concurrency = 4;
 const seen = {
@@ -75,18 +76,29 @@ async function run(seed: number): Promise<void> {
   expect([...crashes, ...replica.caught, ...found, ...unwarned, ...violations]).toEqual([]);
 }
 
-it.each(seeds)('keeps the promises of the timeline, undo and freezes with seed %i', run);
-
-it('has seen every operation take effect, and every undoable subject restored and guarded', async () => {
-  const ineffective = () => [...seen.started].filter((name) => !seen.effective.has(name));
-  const unguarded = () => undoableTypes.filter((type) => !seen.warned.has(type));
-  // Any change to the product can make a few seeds miss a rare operation.
-  for (let more = 0; more < 3 * themes.length && ineffective().length + unguarded().length > 0; more++)
-    await run(seeds.length + more);
-  expect(ineffective()).toEqual([]);
-  expect(unguarded()).toEqual([]);
-  expect([...seen.restored]).toEqual(expect.arrayContaining(undoableTypes));
+it.each(seeds)('keeps the promises of the timeline, undo and freezes with seed %i', (seed) => {
+  noteSeed(seed);
+  return run(seed);
 });
+
+it.skipIf(isReplay)(
+  'has seen every operation take effect, and every undoable subject restored and guarded',
+  async () => {
+    const ineffective = () => [...seen.started].filter((name) => !seen.effective.has(name));
+    const unguarded = () => undoableTypes.filter((type) => !seen.warned.has(type));
+    // Any change to the product can make a few seeds miss a rare operation.
+    for (let more = 0; more < 3 * themes.length && ineffective().length + unguarded().length > 0; more++) {
+      const seed = (seeds.at(-1) ?? 0) + 1 + more;
+      await run(seed).catch((error: unknown) => {
+        noteSeed(seed);
+        throw error;
+      });
+    }
+    expect(ineffective()).toEqual([]);
+    expect(unguarded()).toEqual([]);
+    expect([...seen.restored]).toEqual(expect.arrayContaining(undoableTypes));
+  },
+);
 
 type Request = (world: World) => Promise<unknown>;
 
