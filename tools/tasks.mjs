@@ -88,7 +88,16 @@ const tasks = {
       'Builds a release, installs each of its files as the manual says and uses it with a member; parts: files, chart, workflows (3 min; needs root, a registry, Python, Go, Java 17, Maven, helm, Kubernetes and actionlint)',
       {
         needs: ['root', 'iproute2', 'python', 'go', 'java', 'helm', 'kubernetes', 'actionlint'],
-        reads: ['tools/release', '.github', 'clients', 'deploy', 'examples/go', 'examples/java', 'examples/python'],
+        reads: [
+          'tools/release',
+          'tools/formats',
+          '.github',
+          'clients',
+          'deploy',
+          'examples/go',
+          'examples/java',
+          'examples/python',
+        ],
       },
       vitest('test/release', 'test/release/chart.verify.ts'),
     ],

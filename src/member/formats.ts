@@ -10,6 +10,7 @@ import type { Revision } from '../base/ids.js';
 import type { Cutoff, LoginSession } from '../core/machine/auth/ended-sessions.js';
 import type { RevokedToken } from '../core/machine/auth/revoked-tokens.js';
 import type { AuditHeadRecord, AuthState } from '../core/machine/auth/table.js';
+import type { ResourceField } from '../core/machine/changes/resource-entries.js';
 import type { Commands } from '../core/machine/commands/all.js';
 import type { AuthChange } from '../core/machine/commands/change-auth.js';
 import type { ProposalMoveJson } from '../core/machine/commands/proposal-move.js';
@@ -290,6 +291,8 @@ interface OtherFormats {
   peerQuery: Record<keyof PeerQuery, unknown>;
   /** The `memory` field of a canary analysis result, in the log and in its record. Only the leader reads it. */
   analysisMemory: Memory;
+  /** A name in the `fields` of a timeline entry. */
+  resourceField: ResourceField;
   /** The metadata of a backup file. */
   backupMetadata: SnapshotFileMetadata;
   /** The data of a znode that is derived from an instance. */

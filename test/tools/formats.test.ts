@@ -106,7 +106,7 @@ it('every key prefix under /quorate/ is declared', () => {
 
 // This finds JSON in new places, such as a field of a protobuf message.
 it('every type that JSON is parsed as is declared', () => {
-  const declared = new Set(read(formatsModule).match(/\w+/g));
+  const declared = new Set(withoutComments(read(formatsModule)).match(/\w+/g));
   // Type parameters, and the array that every stored message is.
   for (const name of ['T', 'C', 'Item', 'Value', 'Tree']) declared.add(name);
   const casts = /\bdecodeJson<([A-Z]\w*)|\bJSON\.parse\(.*?\) as (?:readonly |Partial<)?([A-Z]\w*)/g;

@@ -100,7 +100,13 @@ function issuerState({ issuers }: AuthTable, name: string): ResourceState {
   return {
     resource,
     fields: {
-      ...{ url, audience, inCluster, maxLifetimeMs, clientId, scopes, groupsClaim },
+      url,
+      audience,
+      inCluster,
+      maxLifetimeMs,
+      clientId,
+      scopes,
+      groupsClaim,
       groupMap: issuer.groupMap.map(({ group, role }) => `${group}=${role}`),
       sessionLifetimeMs: issuer.sessionLifetimeMs || undefined,
       disableDeviceFlow: issuer.disableDeviceFlow || undefined,

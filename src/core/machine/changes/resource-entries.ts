@@ -1,8 +1,47 @@
 /** Derives an entry from the states of a resource before and after a command. */
+import type { QuotaResource } from '../../../base/quotas/quotas.js';
 import type { FieldValue, LoggedResource, ResourceChange } from '../../model/change-entry.js';
 import type { Grant } from '../../model/grant.js';
 
-type Fields = Readonly<Record<string, FieldValue>>;
+/** An entry stores the names of the fields that have changed, so these are part of its format. */
+export type ResourceField =
+  | QuotaResource
+  | 'audience'
+  | 'botSecret'
+  | 'ca'
+  | 'claims'
+  | 'clientId'
+  | 'clientSecret'
+  | 'disableDeviceFlow'
+  | 'enabled'
+  | 'events'
+  | 'expiresAtMs'
+  | 'fingerprint'
+  | 'format'
+  | 'grants'
+  | 'groupMap'
+  | 'groupsClaim'
+  | 'inCluster'
+  | 'issuer'
+  | 'keys'
+  | 'masterKey'
+  | 'maxLifetimeMs'
+  | 'metadata'
+  | 'namespaces'
+  | 'password'
+  | 'paused'
+  | 'person'
+  | 'protectThreshold'
+  | 'roles'
+  | 'saslPassword'
+  | 'scopes'
+  | 'secret'
+  | 'sessionKey'
+  | 'sessionLifetimeMs'
+  | 'url'
+  | 'weight';
+
+type Fields = { readonly [Name in ResourceField]?: FieldValue };
 
 export interface ResourceState {
   readonly resource: LoggedResource;
@@ -31,7 +70,7 @@ export function resourceEntry(before: ResourceState, after: ResourceState): Reso
   return { ...after.resource, action, fields, revoked: revoked.length > 0 ? revoked : undefined };
 }
 
-function differences(from: Fields = {}, to: Fields = {}): ResourceChange['fields'] {
+function differences(from: Readonly<Record<string, FieldValue>> = {}, to: typeof from = {}): ResourceChange['fields'] {
   return Object.keys({ ...from, ...to })
     .sort()
     .map((name) => ({ name, before: ownPart(from[name], to[name]), after: ownPart(to[name], from[name]) }))

@@ -8,7 +8,7 @@ import { since } from '../../../base/levels.js';
 import { prefixEnd } from '../../../base/ranges.js';
 import { nodeMaintenance, nodeRoot, textOfKeyPart } from '../../model/agent-record.js';
 import { NACOS_SERVICE_ROOT, parseInstanceKey } from '../../model/registry-keys.js';
-import type { ResourceState } from '../changes/resource-entries.js';
+import type { ResourceField, ResourceState } from '../changes/resource-entries.js';
 import { type ChangeScope, scopes } from '../gate.js';
 import { compareSucceeds } from '../kv/compare.js';
 import { eachKey } from '../kv/range.js';
@@ -64,7 +64,7 @@ function editedInstance(parts: Parts, key: Key): readonly ResourceState[] {
   ];
 }
 
-function fieldsOf(record: JsonObject, numeric: string): ResourceState['fields'] {
+function fieldsOf(record: JsonObject, numeric: ResourceField): ResourceState['fields'] {
   const { [numeric]: number, metadata } = record;
   return {
     [numeric]: typeof number === 'number' ? number : undefined,
