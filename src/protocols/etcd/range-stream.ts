@@ -96,7 +96,7 @@ class RangeStream implements Running {
     if (!isLast && pages.wanted === 0) return true;
     const items = encodeItems(pages.take());
     this.hasStarted = true;
-    if (!isLast) return call.writeBulk(messageOf(items));
+    if (!isLast) return call.writePart(messageOf(items));
     const { more, count } = pages.result;
     const summary = RangeResponse.encode({ header: etcdHeader(call.replica, pages.current), more, count });
     this.over = true;

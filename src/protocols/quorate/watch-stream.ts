@@ -238,12 +238,12 @@ export class WatchStream<Item, Content> implements Running, WatchSink, IdleListe
     };
     const readBatch = (): boolean => {
       // Small parts let many streams share a tight budget, and limit what a stalled one holds.
-      const maxBytes = call.room.isTight ? smallBufferBytes : undefined;
-      const items = this.read(reader, maxBytes);
+      const { isTight } = call.room;
+      const items = this.read(reader, isTight ? smallBufferBytes : undefined);
       if (!items) return false;
       for (const item of items) bytes += view.sizeOf(item);
       part = part.length === 0 ? [...items] : part.concat(items);
-      if (bytes >= (maxBytes ?? limits.watchPartBytes) || reader.done) send();
+      if (bytes >= (isTight ? 1 : limits.watchPartBytes) || reader.done) send();
       else unsent.resize(bytes);
       unsent.noteProgress();
       return true;
@@ -393,11 +393,16 @@ export class WatchStream<Item, Content> implements Running, WatchSink, IdleListe
   private write(message: Buffer, holdMs?: number): void {
     if (this.ended) return;
     progressClock.touch(this);
-    const isLive = this.watcher !== undefined && this.hasCaughtUp;
-    if (isLive || holdMs ? this.call.write(message, holdMs) : this.call.writeBulk(message)) return;
+    if (this.queue(message, holdMs)) return;
     this.full = true;
     this.watcher?.pause();
     this.behindSince ??= performance.now();
+  }
+
+  /** Returns false if the send queue is now full. */
+  private queue(message: Buffer, holdMs?: number): boolean {
+    if (!this.watcher) return this.call.writePart(message);
+    return this.hasCaughtUp || holdMs ? this.call.write(message, holdMs) : this.call.writeBulk(message);
   }
 
   /** Resolves when the stream is writable or has ended. */

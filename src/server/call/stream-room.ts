@@ -13,12 +13,16 @@ const tightShare = 0.25;
  * what evicts the stalled ones. The rest, up to the budget's ceiling, is for messages that cannot wait.
  */
 const startedShare = 1.5;
-/** Streams that cannot wait may keep the budget full for good, so one step is let through whenever none has run for this long. */
+/** Streams that can wait may always queue this much, because slow readers of changes can keep the budget full for good. */
+const reservedShare = 0.25;
+/** Slow readers of snapshots may use that up too, so one step is let through whenever none has run for this long. */
 const trickle = { ms: 250, share: 1.75 };
 const pollMs = 5;
 const stepsPerPoll = 16;
 
 export class StreamRoom {
+  /** The size of the admitted messages that wait for their clients. The streams keep it up to date. */
+  partBytes = 0;
   private readonly started = new FairShare<() => void>();
   private readonly starting = new FairShare<() => void>();
   private timer: NodeJS.Timeout | undefined;
@@ -62,7 +66,8 @@ export class StreamRoom {
   }
 
   private fits(hasStarted: boolean): boolean {
-    return this.budget.bytes <= (hasStarted ? startedShare : 1) * this.budget.maxBytes;
+    const { bytes, maxBytes } = this.budget;
+    return bytes <= (hasStarted ? startedShare : 1) * maxBytes || this.partBytes < reservedShare * maxBytes;
   }
 
   private queueOf(hasStarted: boolean): FairShare<() => void> {

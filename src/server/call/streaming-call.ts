@@ -35,6 +35,8 @@ export class StreamingCall extends Access implements MessageStream, Input, OpenC
   /** Number of pending promises and delayed rejections that keep input paused. The handler can also pause input, through `paused`. */
   private holds = 0;
   private paused = false;
+  /** The size of the snapshot parts that wait for the send queue to drain. */
+  private partBytes = 0;
 
   constructor(
     calls: Calls,
@@ -172,6 +174,7 @@ export class StreamingCall extends Access implements MessageStream, Input, OpenC
     this.calls.open.delete(this);
     this.calls.balancer.clients.delete(this.transport.socket);
     this.releaseAll();
+    this.countParts(-this.partBytes);
     this.output.close();
     this.input.close?.();
     this.calls.requests.attempt(this.path, () => this.running?.cancel());
@@ -188,6 +191,18 @@ export class StreamingCall extends Access implements MessageStream, Input, OpenC
     return this.output.write(message, undefined, this.room.isTight);
   }
 
+  /** Like `writeBulk`, for a part of a snapshot that `room` has admitted. */
+  writePart(message: Buffer): boolean {
+    const isWritable = this.writeBulk(message);
+    if (!isWritable && !this.closed) this.countParts(message.length);
+    return isWritable;
+  }
+
+  private countParts(bytes: number): void {
+    this.partBytes += bytes;
+    this.calls.budgets.streamRoom.partBytes += bytes;
+  }
+
   get room(): Pick<StreamRoom, 'isTight' | 'has'> {
     return this.calls.budgets.streamRoom;
   }
@@ -199,7 +214,10 @@ export class StreamingCall extends Access implements MessageStream, Input, OpenC
   }
 
   onDrain(callback: () => void): void {
-    this.output.onDrain(() => this.attempt(callback));
+    this.output.onDrain(() => {
+      this.countParts(-this.partBytes);
+      this.attempt(callback);
+    });
   }
 
   /** Accounts for messages that the handler holds until the stream drains. Their eviction ends the stream. */

@@ -2,6 +2,7 @@
 import { afterEach, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { processMemory } from '../../../src/base/memory/process-memory.js';
 import { connect } from '../../../src/client/index.js';
+import type { Budgets } from '../../../src/server/call/budgets.js';
 import { kvService } from '../../../src/wire/proto/gen/etcd.js';
 import { configService, type WatchConfigResponse } from '../../../src/wire/proto/gen/quorate.js';
 import { request } from '../../net/grpc/raw-client.js';
@@ -44,6 +45,15 @@ describe('snapshots', () => {
     return { parts, count };
   }
 
+  /** They make progress, so they are not evicted as stalled. */
+  function slowReaders({ streams }: Budgets, bytes: number) {
+    const reservation = streams.reserve(() => {});
+    reservation.resize(bytes);
+    const reading = setInterval(() => reservation.noteProgress(), 100);
+    onTestFinished(() => clearInterval(reading));
+    return reservation;
+  }
+
   test('that exceed the budget together all finish, without an eviction', async () => {
     const { port } = await memberWithDocuments();
     const counts = await Promise.all(Array.from({ length: 30 }, () => watch(port).count));
@@ -59,12 +69,32 @@ describe('snapshots', () => {
     await until('they have filled the budget', () => budgets.streams.bytes > 2 * MiB);
     expect(await watch(port).count).toBe(documents);
     await expect.poll(() => onRejected).toHaveBeenCalledWith('responseBufferBytes');
+    stalled.close();
+    await until('no part is counted', () => budgets.streamRoom.partBytes === 0);
+  });
+
+  test.each([1.2, 1.6, 1.9])('do not wait for slow readers of changes that use %s of the budget', async (share) => {
+    const { port, budgets } = await memberWithDocuments();
+    slowReaders(budgets, share * 2 * MiB);
+    const wait = vi.spyOn(budgets.streamRoom, 'wait').mockImplementation(() => expect.fail('the snapshot waits'));
+    expect(await watch(port).count).toBe(documents);
+    expect(wait).not.toHaveBeenCalled();
+    await until('no part is counted', () => budgets.streamRoom.partBytes === 0);
+  });
+
+  test('that start together beside slow readers of changes all finish', async () => {
+    const { port, budgets } = await memberWithDocuments();
+    const others = slowReaders(budgets, 3 * MiB);
+    const counts = await Promise.all(Array.from({ length: 60 }, () => watch(port).count));
+    expect(new Set(counts)).toEqual(new Set([documents]));
+    expect(others.bytes).toBe(3 * MiB);
   });
 
   test('send empty parts while they wait, a small one does not wait, and a full budget starves none', async () => {
     const { port, budgets } = await memberWithDocuments();
     const others = budgets.streams.reserve(() => {});
     others.resize(3.75 * MiB);
+    budgets.streamRoom.partBytes = MiB;
     vi.spyOn(budgets, 'evictStalled').mockReturnValue();
     const large = watch(port);
     expect(await watch(port, { namespace: 'small', prefix: '' }).count).toBe(1);
