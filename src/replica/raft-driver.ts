@@ -19,7 +19,7 @@ import type { WritePath } from './writes/write-path.js';
 interface Dependencies {
   readonly loop: Pick<Loop, 'schedule' | 'stopped'>;
   readonly consensus: Pick<Consensus, 'raft' | 'status' | 'ready'>;
-  readonly writes: Pick<WritePath, 'forward'>;
+  readonly writes: Pick<WritePath, 'forward' | 'isIdle'>;
   readonly reads: Pick<ReadPath, 'requestReadIndex' | 'onReadStates' | 'onApplied'>;
   readonly peers: Pick<Peers, 'sendRequests' | 'upgrade'>;
   readonly persister: Pick<Persister, 'add' | 'flush' | 'hasEntries'>;
@@ -48,9 +48,9 @@ export class RaftDriver {
     peers.sendRequests(consensus.raft, applier.machine, now);
     reads.requestReadIndex();
     while (consensus.raft.hasReady()) this.handleReady(consensus.ready());
-    // A leader without new entries has only commit index updates to send. It responds to its clients first, and
-    // persist() flushes those messages afterwards.
-    if (consensus.status.role !== 'leader' || persister.hasEntries) this.options.transport.flush();
+    // A leader without new entries has only commit notices to send. If its own clients wait for a result, it responds to
+    // them first, and persist() flushes the notices afterwards.
+    if (consensus.status.role !== 'leader' || persister.hasEntries || writes.isIdle) this.options.transport.flush();
     if (applier.run(now)) this.onApplied();
   }
 
