@@ -1,4 +1,5 @@
 /** What a service asks of its store, written once with Quorate's client and once with `etcd3`. */
+import { randomUUID } from 'node:crypto';
 import { Etcd3 } from 'etcd3';
 import { connect } from 'quorate';
 
@@ -19,7 +20,14 @@ export interface Client {
   list(service: string, zone?: string): Promise<readonly unknown[]>;
   /** Resolves once the watch is established. It ends when the client is closed. */
   watch(service: string, onRegistered: (id: string) => void): Promise<void>;
+  /** The same with HTTP polls, as the Python, Go and Java libraries make them. On etcd, it is a watch. */
+  poll(service: string, onRegistered: (id: string) => void): Promise<void>;
   close(): Promise<void>;
+}
+
+interface PolledList {
+  readonly tag: string;
+  readonly instances: readonly { readonly id: string }[];
 }
 
 const namespace = 'bench';
@@ -29,6 +37,7 @@ const ttlSeconds = 3_600;
 export function quorateClient(address: string): Client {
   const quorate = connect({ endpoints: address });
   const { config, registry } = quorate;
+  const polls = new AbortController();
   return {
     put: (key, value) => config.put(`${namespace}/${key}`, value),
     get: async (key) => (await config.get(`${namespace}/${key}`))?.text(),
@@ -44,13 +53,47 @@ export function quorateClient(address: string): Client {
         };
         follow().catch(reject);
       }),
-    close: () => quorate.close(),
+    poll: (service, onRegistered) =>
+      new Promise((resolve, reject) => {
+        const follow = async (): Promise<void> => {
+          const known = new Set<string>();
+          for await (const { instances } of polledLists(address, `${namespace}/${service}`, polls.signal)) {
+            resolve();
+            for (const { id } of instances.filter(({ id }) => !known.has(id))) {
+              known.add(id);
+              onRegistered(id);
+            }
+          }
+        };
+        follow().catch(reject);
+      }),
+    close() {
+      polls.abort();
+      return quorate.close();
+    },
   };
+}
+
+async function* polledLists(address: string, name: string, signal: AbortSignal): AsyncGenerator<PolledList> {
+  const url = `http://${address}/api/v1/processes/${randomUUID()}/poll`;
+  let tag: string | undefined;
+  for (;;) {
+    const body = JSON.stringify({ consumer: 'bench', services: [{ name, tag }], waitMs: 30_000 });
+    const response = await fetch(url, { method: 'POST', body, signal: AbortSignal.any([signal]) });
+    if (!response.ok) throw new Error(await response.text());
+    const [list] = ((await response.json()) as { services: PolledList[] }).services;
+    tag = list?.tag ?? tag;
+    if (list) yield list;
+  }
 }
 
 export function etcdClient(address: string): Client {
   const etcd = new Etcd3({ hosts: address });
   const prefixOf = (service: string): string => `services/${namespace}/${service}/`;
+  const watch: Client['watch'] = async (service, onRegistered) => {
+    const watcher = await etcd.watch().prefix(prefixOf(service)).create();
+    watcher.on('put', ({ value }) => onRegistered((JSON.parse(value.toString()) as Instance).id));
+  };
   return {
     put: (key, value) => etcd.put(`config/${namespace}/${key}`).value(value).exec(),
     get: async (key) => (await etcd.get(`config/${namespace}/${key}`).string()) ?? undefined,
@@ -64,10 +107,8 @@ export function etcdClient(address: string): Client {
       // etcd cannot filter by value.
       return zone === undefined ? all : all.filter((instance) => instance.zone === zone);
     },
-    async watch(service, onRegistered) {
-      const watcher = await etcd.watch().prefix(prefixOf(service)).create();
-      watcher.on('put', ({ value }) => onRegistered((JSON.parse(value.toString()) as Instance).id));
-    },
+    watch,
+    poll: watch,
     close: async () => etcd.close(),
   };
 }

@@ -1,5 +1,6 @@
 /** The calls that are compared. Each one checks its response. */
 import assert from 'node:assert/strict';
+import { setTimeout as delay } from 'node:timers/promises';
 import { inParallel } from '../in-parallel.js';
 import type { Client, Instance } from './client.js';
 
@@ -17,6 +18,8 @@ export interface Row {
   readonly calls: number;
   /** The pause after each call. The members' CPU time is then mostly that of idling, and is not reported. */
   readonly pauseMs?: number;
+  /** True if a call resolves to the time that counts, in ms. Otherwise its duration counts. */
+  readonly timesItself?: boolean;
   /** Stores what the calls need. */
   prepare(clients: Clients): Promise<Call>;
 }
@@ -27,6 +30,8 @@ const documents = 1_000;
 const zones = 10;
 const watchers = 100;
 const valueBytes = 250;
+const scaleUp = { instances: 200, ms: 2_000 };
+const scaleUps = { callers: 1, warmUp: 3, calls: 1, pauseMs: 500, timesItself: true };
 
 export const rows: readonly Row[] = [
   { name: 'list-1000', callers: 12, warmUp: 500, calls: 150, prepare: listing(1_000) },
@@ -34,8 +39,11 @@ export const rows: readonly Row[] = [
   { name: 'list-selector', callers: 12, warmUp: 500, calls: 150, prepare: listing(1_000, 'zone-0') },
   { name: 'get', callers, warmUp: 15_000, calls: 6_000, prepare: getting },
   { name: 'register', callers, warmUp: 10_000, calls: 2_000, prepare: registering },
-  // Without the pause this would be a mass start, in which members hold new instances back for up to 2 s.
+  // The pause makes these single registrations, and not a scale-up.
   { name: 'watch', callers: 1, warmUp: 200, calls: 40, pauseMs: 55, prepare: watching },
+  { name: 'scale-up', ...scaleUps, prepare: scalingUp('watch', watchers) },
+  // Each response has the whole list, and one thread parses all of them.
+  { name: 'scale-up-poll', ...scaleUps, prepare: scalingUp('poll', 12) },
   { name: 'put', callers, warmUp: 15_000, calls: 5_000, prepare: putting },
   { name: 'put-1', callers: 1, warmUp: 5_000, calls: 600, prepare: putting },
   // By then the timeline and the retry records are full, so each put also evicts from them.
@@ -76,6 +84,36 @@ async function watching(clients: Clients): Promise<Call> {
       };
     });
     await Promise.all([clients(n % members).register(instance), seen]);
+  };
+}
+
+/** A call is a scale-up of a new service. It resolves to the 90th percentile of the time until a watcher has an instance. */
+function scalingUp(follow: 'watch' | 'poll', followers: number): Row['prepare'] {
+  return async (clients) => async (call) => {
+    const service = `scaled-${call}`;
+    const sentAt = new Map<string, number>();
+    const times: number[] = [];
+    let onComplete = (): void => {};
+    const seen = new Promise<void>((resolve) => {
+      onComplete = resolve;
+    });
+    const onRegistered = (id: string): void => {
+      const start = sentAt.get(id);
+      if (start !== undefined && times.push(performance.now() - start) === followers * scaleUp.instances) onComplete();
+    };
+    await clients(0).register(instanceOf(service, scaleUp.instances));
+    await inParallel(followers, callers, (n) => clients(members + n)[follow](service, onRegistered));
+    const start = performance.now();
+    await inParallel(scaleUp.instances, scaleUp.instances, async (n) => {
+      const instance = instanceOf(service, n);
+      // The time counts from when the registration was due, so a program that falls behind does not hide the delay.
+      const dueMs = (n * scaleUp.ms) / scaleUp.instances;
+      await delay(dueMs);
+      sentAt.set(instance.id, start + dueMs);
+      await clients(n % members).register(instance);
+    });
+    await seen;
+    return times.sort((a, b) => a - b)[Math.floor(0.9 * times.length)];
   };
 }
 

@@ -51,8 +51,8 @@ export class Side {
     const latencies: number[] = [];
     await inParallel(calls, this.row.callers, async () => {
       const start = performance.now();
-      await this.call(this.callsMade++);
-      latencies.push(performance.now() - start);
+      const result = await this.call(this.callsMade++);
+      latencies.push(this.row.timesItself ? Number(result) : performance.now() - start);
       if (this.row.pauseMs) await delay(this.row.pauseMs);
     });
     return median(latencies);
