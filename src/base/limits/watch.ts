@@ -14,7 +14,7 @@ export const watchLimits = {
   watchProgressMs: 2_000,
   /** The longest interval that a client may ask for instead. */
   watchMaxProgressMs: 60_000,
-  /** During a mass start, how long a new instance may wait to share a socket write with others. */
+  /** During a mass start, the longest that a new instance may wait to share a socket write with others. */
   massStartHoldMs: 2_000,
   /** A watcher that lags for longer than this receives only the latest value per key instead of every change. */
   watchSlowMs: 1_000,

@@ -33,6 +33,7 @@ export class Output {
   private typicalBytes = minReserveBytes;
   private scheduled = false;
   private holdTimer: NodeJS.Timeout | undefined;
+  private heldUntil = 0;
 
   constructor(private readonly socket: Socket) {}
 
@@ -125,9 +126,18 @@ export class Output {
       write();
     } finally {
       this.scheduled = false;
-      if (this.waiting < maxHeldBytes) this.holdTimer ??= setTimeout(this.flush, ms).unref();
+      if (this.waiting < maxHeldBytes) this.flushWithin(ms);
       else this.flush();
     }
+  }
+
+  private flushWithin(ms: number): void {
+    const until = performance.now() + ms;
+    // Timers have a resolution of a millisecond.
+    if (this.holdTimer && until > this.heldUntil - 1) return;
+    clearTimeout(this.holdTimer);
+    this.heldUntil = until;
+    this.holdTimer = setTimeout(this.flush, Math.ceil(ms)).unref();
   }
 
   /** Writes all buffered frames to the socket. */

@@ -1,8 +1,9 @@
 /** The one long poll of a process: its updates, and how listings, adoption counts and drains see it. */
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { limits } from '../../../../src/base/limits.js';
 import { seededRandom } from '../../../../src/base/random.js';
 import { parseGrant } from '../../../../src/core/model/grant-text.js';
+import { massStart } from '../../../../src/protocols/quorate/mass-start.js';
 import { startAnalysisApi } from '../../../server/config/analysis-api.js';
 import { HttpApi } from '../../../support/http-api.js';
 import { PollingProcess } from '../../../support/polling-process.js';
@@ -41,6 +42,34 @@ it('delivers documents and services once, and holds the next poll until one chan
   expect(worker.idsOf(service)).toEqual(['b']);
   await Promise.all([worker.poll(held), config.delete(document)]);
   expect(worker.documents.get(document)?.error).toMatchObject({ status: 404, reason: 'CONFIG_NOT_FOUND' });
+});
+
+it('holds new instances back only for as long as their own service calls for', async () => {
+  const { process, register, registry } = await start();
+  const worker = process();
+  worker.services.set('prod/other', undefined);
+  await register('x', { service: 'other' });
+  await worker.sync();
+  // While the clock stands still, no hold ends.
+  vi.spyOn(performance, 'now').mockReturnValue(performance.now());
+  onTestFinished(() => void vi.restoreAllMocks());
+  const intervalMs = vi.spyOn(massStart, 'intervalMs').mockReturnValue(0);
+  await Promise.all([worker.poll(held), register('b')]);
+  expect(worker.idsOf(service)).toEqual(['a', 'b']);
+
+  intervalMs.mockImplementation((path) => (path === service ? limits.massStartHoldMs : 0));
+  const polled = worker.poll(held);
+  for (const id of ['c', 'd']) await register(id);
+  await register('y', { service: 'other' });
+  await polled;
+  expect([worker.idsOf(service), worker.idsOf('prod/other')]).toEqual([
+    ['a', 'b', 'c', 'd'],
+    ['x', 'y'],
+  ]);
+
+  await register('e');
+  await Promise.all([worker.poll(held), registry.deregister({ ...web, id: 'a' })]);
+  expect(worker.idsOf(service)).toEqual(['b', 'c', 'd', 'e']);
 });
 
 it('counts each process of a consumer, and only once it has applied its version', async () => {

@@ -14,6 +14,7 @@ import type { ServiceName } from '../../../../server/registry/indexed-service.js
 import { serviceNameOf } from '../../../../server/registry/service-index.js';
 import { readInstance } from '../../../../server/registry/stored-instance.js';
 import type { Instance } from '../../../../wire/proto/gen/quorate.js';
+import { massStart } from '../../mass-start.js';
 import { serviceSettings } from '../../service.js';
 import { balancedList } from '../balanced-list.js';
 
@@ -30,6 +31,8 @@ type Host = Pick<Replica, 'hub' | 'machine'>;
 const page = { keysOnly: false, pageKeys: 100, pageBytes: 128 * 1024 };
 /** Callers choose their zones freely. */
 const maxCachedZones = 16;
+/** What a poll costs, and building and sending its list, compared with one socket write of a watch stream. */
+const costInWrites = { poll: 4, perBuiltByte: 1 / 1024, perSentByte: 1 / (32 * 1024) };
 
 export class FollowedServices {
   private readonly byPath = new Map<string, FollowedService>();
@@ -58,6 +61,9 @@ export class FollowedService implements WatchSink {
   changedAt = 0;
   /** The last change that did more than add an instance. */
   urgentAt = 0;
+  /** The time that may pass between two responses to a process while instances are only added. */
+  intervalMs = 0;
+  private listBytes = 0;
   private watcher: Watcher;
   private readonly byZone = new Map<string, InstanceList>();
 
@@ -77,6 +83,7 @@ export class FollowedService implements WatchSink {
 
   onChanges(revision: Revision, changes: readonly KeyChange[]): boolean {
     const onlyAdds = changes.every(({ current, previous }) => !previous && current.key.startsWith(REGISTRY_ROOT));
+    if (onlyAdds) this.intervalMs = massStart.intervalMs(this.path, revision, performance.now(), this.deliveryCost);
     this.noteChange(revision, !onlyAdds);
     return true;
   }
@@ -92,6 +99,11 @@ export class FollowedService implements WatchSink {
 
   close(): void {
     this.watcher.cancel();
+  }
+
+  private get deliveryCost(): number {
+    const { poll, perBuiltByte, perSentByte } = costInWrites;
+    return this.listBytes * perBuiltByte + this.listeners.size * (poll + this.listBytes * perSentByte);
   }
 
   private watch(): Watcher {
@@ -125,6 +137,7 @@ export class FollowedService implements WatchSink {
     const tag = hash('sha256', json).slice(0, 24);
     const head = `{"name":${JSON.stringify(this.path)},"tag":"${tag}","instances":`;
     const entry = Buffer.concat([Buffer.from(head), json, Buffer.from('}')]);
+    this.listBytes = entry.length;
     const list = { revision, tag, isEmpty: json.length === '[]'.length, entry };
     if (revision >= this.changedAt && this.byZone.size < maxCachedZones) this.byZone.set(zone, list);
     return list;

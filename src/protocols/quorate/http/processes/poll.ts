@@ -111,7 +111,8 @@ export class Poll extends LongPoll<UnaryCall<Updates>> implements OpenPoll {
     }
     const stale = [...process.services.values()].filter(({ isStale }) => isStale);
     // During a mass start, a response for every new instance would dominate the member's work.
-    const heldUntil = Math.min(this.startedAt + limits.massStartHoldMs, this.endsAt);
+    const intervalMs = Math.min(...stale.map(({ service }) => service.intervalMs));
+    const heldUntil = Math.min(this.startedAt + intervalMs, this.endsAt);
     const mayHold = updates.isEmpty && !stale.some(({ isUrgent }) => isUrgent) && performance.now() < heldUntil;
     if (!failure && stale.length > 0 && mayHold) {
       this.waitUntil(heldUntil);
