@@ -53,20 +53,19 @@ export function quorateClient(address: string): Client {
         };
         follow().catch(reject);
       }),
-    poll: (service, onRegistered) =>
-      new Promise((resolve, reject) => {
-        const follow = async (): Promise<void> => {
-          const known = new Set<string>();
-          for await (const { instances } of polledLists(address, `${namespace}/${service}`, polls.signal)) {
-            resolve();
-            for (const { id } of instances.filter(({ id }) => !known.has(id))) {
-              known.add(id);
-              onRegistered(id);
-            }
+    async poll(service, onRegistered) {
+      const lists = polledLists(address, `${namespace}/${service}`, polls.signal);
+      const known = new Set<string>();
+      const follow = async (): Promise<void> => {
+        for await (const { instances } of lists)
+          for (const { id } of instances.filter(({ id }) => !known.has(id))) {
+            known.add(id);
+            onRegistered(id);
           }
-        };
-        follow().catch(reject);
-      }),
+      };
+      await lists.next();
+      follow().catch((error: unknown) => polls.signal.aborted || Promise.reject(error));
+    },
     close() {
       polls.abort();
       return quorate.close();

@@ -105,7 +105,8 @@ function scalingUp(follow: 'watch' | 'poll', followers: number): Row['prepare'] 
     await inParallel(followers, callers, (n) => clients(members + n)[follow](service, onRegistered));
     const start = performance.now();
     await inParallel(scaleUp.instances, scaleUp.instances, async (n) => {
-      const instance = instanceOf(service, n);
+      // A polled list has one instance per address.
+      const instance = { ...instanceOf(service, n), port: 10_000 + n };
       // The time counts from when the registration was due, so a program that falls behind does not hide the delay.
       const dueMs = (n * scaleUp.ms) / scaleUp.instances;
       await delay(dueMs);
