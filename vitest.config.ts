@@ -20,7 +20,10 @@ const isolatedLong = 'test/**/*.isolated.long.test.ts';
 const mocked = 'test/**/*.mocked{,.medium}.test.ts';
 const mockedLong = 'test/**/*.mocked.long.test.ts';
 /** Models and simulations have no deadlines, so the pipeline can run them at a low priority. */
-const models = ['core', 'fuzz', 'sim', 'storage'].map((folder) => `test/${folder}/**/*.long.test.ts`);
+const modelsNamed = (name: string) =>
+  ['core', 'fuzz', 'sim', 'storage'].map((folder) => `test/${folder}/**/${name}.long.test.ts`);
+const models = modelsNamed('*');
+const modelTimeouts = { testTimeout: 900_000, hookTimeout: 900_000 };
 /** A drill's programs lose their leases if other tests starve them, so drills run last and alone. */
 const drills = ['test/drills/**/*.long.test.ts', 'test/clients/contract.long.test.ts'];
 
@@ -80,7 +83,8 @@ export default defineConfig({
       project('long', [long], [isolatedLong, mockedLong, ...models, ...drills]),
       project('long-isolated', [isolatedLong], models, { isolate: true }),
       project('long-mocked', [mockedLong], [], { isolate: true }),
-      project('long-models', models, [mockedLong], { isolate: true, testTimeout: 900_000, hookTimeout: 900_000 }),
+      project('long-models', models, [isolatedLong, mockedLong], modelTimeouts),
+      project('long-models-isolated', modelsNamed('*.isolated'), [], { ...modelTimeouts, isolate: true }),
       project('long-drills', drills, [], { maxWorkers: 1, sequence: { groupOrder: 1 } }),
     ],
   },

@@ -35,20 +35,21 @@ const pipelines = {
     const clusters = ['restart', 'snapshot', 'watch', 'secure-cluster', 'cross-protocol'].map((name) => `e2e/${name}.`);
     const files = [...core, ...clusters].map((name) => `test/${name}`);
     await tests('long', [...projects('long*'), ...files], { isLive: true });
-    await Promise.all([compat('rolling state --short'), step('chaos', chaos), simulate(2, 50)]);
+    await Promise.all([compat('rolling state --short'), step('chaos', chaos), simulate('--from 1 --seeds 2', 50)]);
     return [];
   },
 
   /** The CPU is the limit, so the steps that only compute run at a low priority beside those that mostly wait. */
   async full() {
     const hostNode = withHostNode();
-    const background = step('check', withPriority(19, check)).then(() => simulate(8, 200));
+    // test/sim plays the other seeds up to 8.
+    const background = step('check', withPriority(19, check)).then(() => simulate('--seed 4', 200));
     await quickThenMedium();
     // On a slow host, four files at once starve members until requests miss their default timeout.
     await tests('long', projects('long'), { isLive: true, env: { ...hostNode, ...workers(3) } });
     await tests('isolated', projects('long-isolated', 'long-mocked'), { isLive: true, env: workers(3) });
     // The lowest priority could starve a model until it times out.
-    const models = tests('models', withPriority(10, projects('long-models')), { env: workers(2) });
+    const models = tests('models', withPriority(10, projects('long-models*')), { env: workers(2) });
     const faults = async () => {
       await Promise.all([
         step('chaos', chaos, { env: hostNode }),
@@ -102,10 +103,14 @@ async function quickThenMedium() {
 
 /** Fixed seeds make the result depend only on the change under test. */
 async function simulate(clusters, fleets) {
-  await Promise.all([
-    step('sim', withPriority(19, ts('test/sim/main.ts', `--from 1 --seeds ${clusters}`))),
-    step('fleet', withPriority(19, ts('test/sim/main.ts', `--fleet --from 1 --seeds ${fleets}`))),
-  ]);
+  // tsx names every closure when it is created, and the fleet simulator then takes half as long again.
+  const bundle = fileOf('fleet', 'mjs');
+  const options = ['--bundle', '--platform=node', '--format=esm', '--packages=external', `--outfile=${bundle}`];
+  const fleet = async () => {
+    await step('bundle', ['npx', 'esbuild', 'test/sim/releases/main.ts', ...options]);
+    await step('fleet', withPriority(19, ['node', bundle, '--from', '1', '--seeds', String(fleets)]));
+  };
+  await Promise.all([step('sim', withPriority(19, ts('test/sim/main.ts', clusters))), fleet()]);
 }
 
 function compat(args, options) {

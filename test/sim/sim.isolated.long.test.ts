@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { memoized } from '../../src/base/async/concurrently.js';
 import { drawCanaryReleases } from './canary-releases.js';
 import { drawConsulHosts } from './consul-hosts.js';
 import { drawProposers } from './proposers.js';
@@ -7,10 +8,29 @@ import { drawTenants } from './tenants.js';
 import { drawWebhooks } from './webhooks.js';
 import { World } from './world.js';
 
-/** Use `npm run sim` to run more seeds. */
-test.each([5, 7])('seed %i has no violation', async (seed) => {
-  const { violation } = await new Simulation(seed).run();
-  expect(violation).toBeUndefined();
+/** Most tests search for a seed, and often find one that another has played. A run takes seconds, so they share it. */
+const played = memoized(async (seed: number) => {
+  const simulation = new Simulation(seed);
+  const report = await simulation.run();
+  expect(report.violation, `replay: npm run sim -- --seed ${seed}`).toBeUndefined();
+  return {
+    report,
+    acrossElections: simulation.judgements.acrossElections,
+    undoneAfterEdits: simulation.proposals.undoneAfterEdits,
+    instanceWrites: simulation.consulRegistry.instanceWrites,
+    rejections: simulation.usage.rejections,
+    accepted: simulation.webhooks?.accepted.length ?? 0,
+  };
+});
+
+// The pipeline plays seed 4 through `npm run sim`, which also runs more seeds.
+test.each([1, 2, 3, 5, 6, 7, 8])('seed %i has no violation', async (seed) => {
+  await played(seed);
+});
+
+test('seed 8 has no violation with authentication', async () => {
+  const { violation } = await new Simulation(8, { users: true }).run();
+  expect(violation, 'replay: npm run sim -- --seed 8 --users').toBeUndefined();
 });
 
 test('a release is rolled back once when the leader dies between its two bad analysis results', async () => {
@@ -18,9 +38,7 @@ test('a release is rolled back once when the leader dies between its two bad ana
   // Search for a seed, because any product change may alter which one produces this scenario.
   for (let seed = 114; seed < 600 && acrossElections === 0; seed++) {
     if (!drawCanaryReleases(new World(seed).random('guarded'))) continue;
-    const simulation = new Simulation(seed);
-    expect((await simulation.run()).violation, `seed ${seed}`).toBeUndefined();
-    acrossElections = simulation.judgements.acrossElections;
+    acrossElections = (await played(seed)).acrossElections;
   }
   expect(acrossElections).toBeGreaterThan(0);
 });
@@ -29,9 +47,7 @@ test('a temporary change of a layer is undone after a dependent was edited', asy
   let undoneAfterEdits = 0;
   for (let seed = 8; seed < 500 && undoneAfterEdits === 0; seed++) {
     if (!drawProposers(new World(seed).random('proposers'))) continue;
-    const simulation = new Simulation(seed);
-    expect((await simulation.run()).violation, `seed ${seed}`).toBeUndefined();
-    undoneAfterEdits = simulation.proposals.undoneAfterEdits;
+    undoneAfterEdits = (await played(seed)).undoneAfterEdits;
   }
   expect(undoneAfterEdits).toBeGreaterThan(0);
 });
@@ -40,10 +56,8 @@ test("Consul instances keep the registry's invariants, deterministically", async
   let seed = 1;
   const hasHosts = () => drawConsulHosts(new World(seed).random('consul hosts')) > 0;
   while (!hasHosts()) seed++;
-  const simulation = new Simulation(seed, { users: false });
-  const report = await simulation.run();
-  expect(report.violation).toBeUndefined();
-  expect(simulation.consulRegistry.instanceWrites).toBeGreaterThan(0);
+  const { report, instanceWrites } = await played(seed);
+  expect(instanceWrites).toBeGreaterThan(0);
   expect((await new Simulation(seed, { users: false }).run()).stateHash).toBe(report.stateHash);
 });
 
@@ -51,9 +65,7 @@ test('a tenant runs into its quotas, and its usage matches a recount', async () 
   let rejections = 0;
   for (let seed = 1; seed < 500 && rejections === 0; seed++) {
     if (!drawTenants(new World(seed).random('tenants'))) continue;
-    const simulation = new Simulation(seed);
-    expect((await simulation.run()).violation, `seed ${seed}`).toBeUndefined();
-    rejections = simulation.usage.rejections;
+    rejections = (await played(seed)).rejections;
   }
   expect(rejections).toBeGreaterThan(0);
 });
@@ -62,22 +74,18 @@ test('a webhook gets its events in order, and the same from every leader', async
   let accepted = 0;
   for (let seed = 1; seed < 500 && accepted === 0; seed++) {
     if (!drawWebhooks(new World(seed).random('webhooks'))) continue;
-    const simulation = new Simulation(seed, { users: false });
-    expect((await simulation.run()).violation, `seed ${seed}`).toBeUndefined();
-    accepted = simulation.webhooks?.accepted.length ?? 0;
+    accepted = (await played(seed)).accepted;
   }
   expect(accepted).toBeGreaterThan(0);
 });
 
 test('the same seed gives the same run', async () => {
-  const [first, second, other] = [new Simulation(6), new Simulation(6), new Simulation(11)];
-  const report = await first.run();
-  const again = await second.run();
-  expect(report.violation).toBeUndefined();
+  const { report } = await played(6);
+  const again = await new Simulation(6).run();
   expect(again.traceHash).toBe(report.traceHash);
   expect(again.stateHash).toBe(report.stateHash);
   expect(again.events).toBe(report.events);
-  expect((await other.run()).traceHash).not.toBe(report.traceHash);
+  expect((await played(11)).report.traceHash).not.toBe(report.traceHash);
 });
 
 test('a run with authentication denies writes and ends streams, deterministically', async () => {

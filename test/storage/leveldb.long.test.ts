@@ -34,6 +34,7 @@ it('leaks no LevelDB batch for a snapshot chunk that completes no record', async
   await write(sender, { applied: [applied(1, large)] });
   const [snapshot, staged] = [await sender.openSnapshot(), await receiver.stageSnapshot()];
   const made = vi.spyOn(Level.prototype, 'batch');
+  onTestFinished(() => made.mockRestore());
   for await (const chunk of snapshot.chunks()) await staged.write(chunk);
   await snapshot.close();
   expect(made).toHaveBeenCalled();
