@@ -1,4 +1,4 @@
-/** The manual describes today's product. Only the upgrade pages and the changelog speak of earlier versions. */
+/** The manual describes today's product. Only the upgrade pages, the stored formats and the changelog speak of earlier versions. */
 import { expect, it } from 'vitest';
 import { allPages } from './manual.js';
 import { Page } from './page.js';
@@ -10,7 +10,7 @@ const versions = sections.map((section) => /^\[([\d.]+)\]/.exec(section)?.[1] ??
 /** Matches one of Quorate's version numbers, but not a part of an address or of another product's version. */
 const version = new RegExp(`(?<![\\w.])(?:${versions.join('|').replaceAll('.', '\\.')})(?!\\w|\\.\\d)`);
 
-const exempt = /^docs\/(?:operations\/upgrade\.md|reference\/upgrade-notes\.md|guides\/)/;
+const exempt = /^docs\/(?:operations\/upgrade\.md|reference\/(?:upgrade-notes|stored-formats)\.md|guides\/)/;
 
 it.each(allPages().filter(({ file }) => !exempt.test(file)))('$file names no version of Quorate', ({ text }) => {
   expect(text.split('\n').filter((line) => version.test(line))).toEqual([]);
@@ -21,9 +21,9 @@ it('a version number is told apart from similar numbers', () => {
   expect(lines.filter((line) => version.test(line))).toEqual(lines.slice(0, 2));
 });
 
-/** The pages about upgrades, the internals, and the API references, whose fields say since when they work. */
+/** The pages about upgrades, the internals, and the generated references, whose fields say since when they work. */
 const mayNameLevels =
-  /^docs\/(?:operations\/upgrade\.md|reference\/(?:upgrade-notes|feature-levels|grpc|client)\.md|internals\/(?!guarantees))/;
+  /^docs\/(?:operations\/upgrade\.md|reference\/(?:upgrade-notes|feature-levels|grpc|client|stored-formats)\.md|internals\/(?!guarantees))/;
 
 /** Searches a page's text without its links' targets and line breaks, either of which can split a phrase. */
 function mentions({ file, text }: Page, phrase: RegExp): string[] {
