@@ -100,7 +100,7 @@ class RangeStream implements Running {
     const { more, count } = pages.result;
     const summary = RangeResponse.encode({ header: etcdHeader(call.replica, pages.current), more, count });
     this.over = true;
-    call.write(messageOf(items, summary));
+    call.writePart(messageOf(items, summary));
     call.end();
     return false;
   }

@@ -60,6 +60,22 @@ describe('snapshots', () => {
     expect(new Set(counts)).toEqual(new Set([documents]));
   });
 
+  test.each([1, 2])('of etcd ranges with %i pages all finish together', async (pages) => {
+    const { port, client, budgets } = await limitedMember({ responseBufferBytes: 4 * MiB });
+    const keys = 9 * pages;
+    for (let i = 0; i < keys; i++)
+      await client.call(kvService.put, { key: Buffer.from(`big/${i}`), value: Buffer.alloc(100 * KiB) });
+    const read = async () => {
+      const reader = new ApiClient(port);
+      onTestFinished(() => reader.close());
+      const range = { key: Buffer.from('big/'), range_end: Buffer.from('big0') };
+      const parts = await reader.serverStream(kvService.rangeStream, range).toArray();
+      return parts.flatMap((part) => part.range_response.kvs).length;
+    };
+    expect(new Set(await Promise.all(Array.from({ length: 30 }, read)))).toEqual(new Set([keys]));
+    await until('no part is counted', () => budgets.streamRoom.partBytes === 0);
+  });
+
   test('finish beside stalled readers, whose eviction counts as a rejection', async () => {
     const { port, budgets } = await memberWithDocuments();
     const onRejected = vi.spyOn(processMemory, 'onRejected');
