@@ -69,7 +69,7 @@ export interface Formats {
   commands: JsonCommands;
   /** Protobuf messages in the log have these JSON fields. */
   logFields: LogFields;
-  /** Named records are part of the state, but are no keys and have no history. A name starts with one of these. */
+  /** Named records are part of the state, but are not keys and have no history. A name starts with one of these. */
   namedRecords: NamedRecords;
   /** Quorate's own keys are in the same revisioned key space as raw keys. `bytes` is a value that is not JSON. */
   keys: ReservedKeys;
@@ -102,7 +102,7 @@ interface LogFields {
   context: ChangeContext;
   /** The permissions that a transaction on a protocol's records requires. */
   'txn.needs': RequiredPermission[];
-  /** An instance that such a transaction writes. */
+  /** An instance that a transaction on a protocol's records writes. */
   'txn.instance': StoredInstance;
   /** The tenant whose history is compacted. */
   'compact.tenant': TenantHistory;
@@ -131,7 +131,7 @@ interface NamedRecords {
   'cutoff/': Cutoff;
   /** The revision up to which a tenant's history is compacted. */
   'floor/': HistoryFloor;
-  /** The revision before which deletions may have no grave. */
+  /** The revision before which deletions may be missing from `grave/`. */
   'grave-horizon': Horizon;
   /** The last compacted deletion under a key prefix, for Consul's index. */
   'grave/': Revision;

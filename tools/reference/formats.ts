@@ -39,7 +39,7 @@ export function formatsReference(groups: readonly Group[] = readDeclarations(fil
     'Members store, replicate and exchange this JSON. It is internal, and [Storage](../internals/storage.md) describes ' +
       'the files around it. A released field, value or key prefix never changes. An addition needs a ' +
       '[feature level](../internals/replication.md#feature-levels), unless older members can ignore it. `npm test` ' +
-      'checks both rules against the last release.',
+      'compares the formats with the last release: it rejects a change, and an addition without a level or a reason.',
     ...tables,
     '## Types',
     'Only the fields are stored. The names of these types may change.',
