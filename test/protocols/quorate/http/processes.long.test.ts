@@ -3,7 +3,7 @@ import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { limits } from '../../../../src/base/limits.js';
 import { seededRandom } from '../../../../src/base/random.js';
 import { parseGrant } from '../../../../src/core/model/grant-text.js';
-import { massStart } from '../../../../src/protocols/quorate/mass-start.js';
+import { polledStarts, streamedStarts } from '../../../../src/protocols/quorate/mass-start.js';
 import { startAnalysisApi } from '../../../server/config/analysis-api.js';
 import { HttpApi } from '../../../support/http-api.js';
 import { PollingProcess } from '../../../support/polling-process.js';
@@ -53,7 +53,8 @@ it('holds new instances back only for as long as their own service calls for', a
   // While the clock stands still, no hold ends.
   vi.spyOn(performance, 'now').mockReturnValue(performance.now());
   onTestFinished(() => void vi.restoreAllMocks());
-  const intervalMs = vi.spyOn(massStart, 'intervalMs').mockReturnValue(0);
+  const intervalMs = vi.spyOn(polledStarts, 'intervalMs').mockReturnValue(0);
+  const chargeStreams = vi.spyOn(streamedStarts, 'intervalMs');
   await Promise.all([worker.poll(held), register('b')]);
   expect(worker.idsOf(service)).toEqual(['a', 'b']);
 
@@ -70,6 +71,7 @@ it('holds new instances back only for as long as their own service calls for', a
   await register('e');
   await Promise.all([worker.poll(held), registry.deregister({ ...web, id: 'a' })]);
   expect(worker.idsOf(service)).toEqual(['b', 'c', 'd', 'e']);
+  expect(chargeStreams).not.toHaveBeenCalled();
 });
 
 it('counts each process of a consumer, and only once it has applied its version', async () => {

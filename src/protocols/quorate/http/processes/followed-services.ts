@@ -14,7 +14,7 @@ import type { ServiceName } from '../../../../server/registry/indexed-service.js
 import { serviceNameOf } from '../../../../server/registry/service-index.js';
 import { readInstance } from '../../../../server/registry/stored-instance.js';
 import type { Instance } from '../../../../wire/proto/gen/quorate.js';
-import { massStart } from '../../mass-start.js';
+import { polledStarts } from '../../mass-start.js';
 import { serviceSettings } from '../../service.js';
 import { balancedList } from '../balanced-list.js';
 
@@ -83,7 +83,7 @@ export class FollowedService implements WatchSink {
 
   onChanges(revision: Revision, changes: readonly KeyChange[]): boolean {
     const onlyAdds = changes.every(({ current, previous }) => !previous && current.key.startsWith(REGISTRY_ROOT));
-    if (onlyAdds) this.intervalMs = massStart.intervalMs(this.path, revision, performance.now(), this.deliveryCost);
+    if (onlyAdds) this.intervalMs = polledStarts.intervalMs(this.path, revision, performance.now(), this.deliveryCost);
     this.noteChange(revision, !onlyAdds);
     return true;
   }
