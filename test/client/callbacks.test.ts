@@ -158,14 +158,30 @@ describe.each(['onRefused', 'onAcknowledged'])("a bulk writer's %s", (name) => {
     });
     expect(await bulk.end()).toEqual(inner);
   });
+
+  test.each(['end', 'close'] as const)('may %s the writer while a flush waits for it', async (method) => {
+    const warnings = captureWarnings();
+    const ending = (afterward: () => unknown): Promise<unknown> => {
+      const bulk: Promise<BulkWriter> = write(async () => {
+        await setImmediate();
+        await (await bulk)[method]();
+        await afterward();
+      });
+      return bulk.then((writer) => writer.flush());
+    };
+    expect(await ending(() => {})).toMatchObject({ number: 1, refused: 1 });
+    await expect(ending(rejectsLate)).rejects.toBe(failure);
+    expect(warnings).toEqual([]);
+  });
 });
 
-test('end() commits what onRefused writes', async () => {
+test.each([false, true])('end() commits what onRefused writes, which ends the writer itself: %s', async (ends) => {
   const bulk: BulkWriter = client.bulk({
     async onRefused() {
       await setImmediate();
       cluster.member(0).onBulk((_, stream) => stream.respond({ upTo: 2 }));
       await bulk.put('rejected', 'k');
+      if (ends) await bulk.end();
     },
   });
   await bulk.put('k', 'v');

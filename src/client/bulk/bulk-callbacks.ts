@@ -39,7 +39,7 @@ export class BulkCallbacks {
   }
 
   /**
-   * Waits for the callbacks that are running now, or until the writer ends.
+   * Waits for the callbacks that are running now, or until something else ends the writer.
    * @throws the first failure since the last call, or QuorateError DEADLINE_EXCEEDED or CANCELLED
    */
   async settled(options: ReadyOptions): Promise<void> {
@@ -51,23 +51,27 @@ export class BulkCallbacks {
         await waiters.add(options, timeoutText);
       } catch (error) {
         // A known failure says more than a timeout.
-        if (!this.failure || !(error instanceof QuorateError) || error.reason !== 'DEADLINE_EXCEEDED') throw error;
-      } finally {
-        this.waiting.delete(waiters);
+        if (!this.failure || !(error instanceof QuorateError) || error.reason !== 'DEADLINE_EXCEEDED') {
+          this.waiting.delete(waiters);
+          this.warnIfUnreportable();
+          throw error;
+        }
       }
+      this.waiting.delete(waiters);
     }
     const { failure } = this;
     this.failure = undefined;
     if (failure) throw failure.thrown;
   }
 
-  /** Called when the writer ends. No flush will report a failure any more, so they become warnings. */
+  /** Called when the writer ends. A callback that ends it does not cancel the flushes that wait for that callback. */
   abandon(error: QuorateError): void {
     this.isAbandoned = true;
-    for (const waiters of this.waiting) waiters.reject(error);
-    const { failure } = this;
-    this.failure = undefined;
-    if (failure) this.onFailure(failure.name, failure.thrown);
+    if (!this.isInCallback) {
+      for (const waiters of this.waiting) waiters.reject(error);
+      this.waiting.clear();
+    }
+    this.warnIfUnreportable();
     this.releaseContext();
   }
 
@@ -83,8 +87,16 @@ export class BulkCallbacks {
   }
 
   private onFailure(name: CallbackName, thrown: unknown): void {
-    if (this.isAbandoned) void invoke(this.log, `the ${name} callback`, rethrow, thrown);
-    else this.failure ??= { name, thrown };
+    this.failure ??= { name, thrown };
+    this.warnIfUnreportable();
+  }
+
+  /** A failure becomes a warning once no flush can throw it. */
+  private warnIfUnreportable(): void {
+    const { failure } = this;
+    if (!failure || !this.isAbandoned || this.waiting.size > 0) return;
+    this.failure = undefined;
+    void invoke(this.log, `the ${failure.name} callback`, rethrow, failure.thrown);
   }
 
   /** Before Node.js 24, an enabled context slows down every promise of the process. */
@@ -98,5 +110,5 @@ function rethrow(thrown: unknown): never {
 }
 
 function timeoutText(timeoutMs: number): string {
-  return `the writes were acknowledged, but an onRefused or onAcknowledged callback has not finished within ${timeoutMs} ms`;
+  return `the writes were acknowledged, but an onRefused or onAcknowledged callback has not finished within ${timeoutMs} ms; check whether it waits for this flush`;
 }

@@ -144,7 +144,7 @@ export class BulkWriter implements Closable {
     const { unreportedRejection } = this;
     this.unreportedRejection = undefined;
     if (unreportedRejection !== undefined) throw unreportedRejection;
-    const flushed = { number: this.acknowledged, revision: this.revision, refused: this.rejected };
+    const { flushed } = this;
     if (!isInCallback) await this.callbacks.settled({ signal: options?.signal, timeoutMs: this.timeoutMs });
     return flushed;
   }
@@ -154,7 +154,9 @@ export class BulkWriter implements Closable {
     try {
       const flushed = await this.flush(options);
       // A callback may have written something meanwhile, such as a record of the rejection.
-      return flushed.number < this.last ? await this.flush(options) : flushed;
+      if (flushed.number === this.last) return flushed;
+      const hasEndedItself = this.broken !== undefined && this.acknowledged === this.last;
+      return hasEndedItself ? this.flushed : await this.flush(options);
     } finally {
       this.close();
     }
@@ -169,6 +171,10 @@ export class BulkWriter implements Closable {
   /** Calls `end()` at the end of an `await using` block, so that no write is lost unnoticed. */
   async [Symbol.asyncDispose](): Promise<void> {
     if (!this.isEndKnown) await this.end();
+  }
+
+  private get flushed(): BulkFlushed {
+    return { number: this.acknowledged, revision: this.revision, refused: this.rejected };
   }
 
   private readonly onAbort = (): void => this.fail(cancelled('the bulk writer was aborted', this.options.signal));
