@@ -113,7 +113,7 @@ export class Judge {
     const { backMs } = this.times;
     const isInTime = ({ atMs }: Timed) => atMs >= backMs && atMs < this.deadlineOf(observed);
     const isCurrent = ({ reading, atMs }: Sample) =>
-      reading && !reading.ageMs && this.history.ageOf(reading, atMs) === 0;
+      reading && (!reading.ageMs || observed.reader.overstatesAge) && this.history.ageOf(reading, atMs) === 0;
     const read = observed.samples.filter(isInTime).find(isCurrent);
     const leases = observed.leases.filter(isInTime);
     const registered = observed.running.instance ? leases.find(({ lease }) => lease !== undefined) : read;

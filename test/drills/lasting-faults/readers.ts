@@ -55,6 +55,8 @@ export interface Reader {
   readonly keepsData?: boolean;
   /** True if its API has no age for the data that it keeps. */
   readonly hasNoAge?: boolean;
+  /** It gets an age only with a change. A member that has just caught up may still call the last change stale. */
+  readonly overstatesAge?: boolean;
   /** The known limits of the product that it runs into if it can reach only n3, by event. */
   readonly pinnedGaps?: Readonly<Record<string, string>>;
   /** How long it keeps using the result of a host name lookup. */
@@ -294,6 +296,7 @@ export function readersOf(installed: Installed): Reader[] {
     {
       ...agent('Agent, Consul', installed, (start, host) => blocking(start, `${host}:${start.port}`, longWaitMs)),
       pinnedGaps: { frozen: silentWait, moved: silentWait },
+      overstatesAge: true,
     },
     dns,
     consul('Consul'),

@@ -16,8 +16,8 @@ import type { Reader } from './readers.js';
 
 const { namespace, key, service } = subject;
 const faultMs = 35_000;
-/** `doctor` runs in this part of the fault until it is right. The fault lasts longer if that is necessary. */
-const diagnosisMs = { first: 20_000, pause: 3_000, last: 45_000 };
+/** `doctor` must be right this long after the fault began. */
+const diagnosisMs = 20_000;
 const lateStartMs = 5_000;
 const sampleMs = 500;
 /** An instance is replaced after this many versions of the document. */
@@ -252,16 +252,7 @@ class Round {
   }
 
   private async diagnose(): Promise<Verdict> {
-    const startMs = performance.now();
-    for (await pause(diagnosisMs.first); ; await pause(diagnosisMs.pause)) {
-      const atMs = performance.now() - startMs;
-      const { summary, violation } = await this.runDoctor();
-      if (!violation) return { summary: `${summary} at ${Math.round(atMs / 1_000)}` };
-      if (atMs > diagnosisMs.last) return { summary, violation };
-    }
-  }
-
-  private async runDoctor(): Promise<Verdict> {
+    await pause(diagnosisMs);
     const { cluster, login } = this.site;
     const env = {
       HOME: cluster.directory,
