@@ -180,6 +180,18 @@ it('xDS makes running clients try other members, serves new ones, and replaces n
 });
 
 // The Node client fails its first call if the stream breaks, and drops the service 15 s later even if it is served.
+it('a Consul blocking query that still waits for its read barrier learns the age', async () => {
+  const { get, cutOff, replica, api } = await start();
+  const { cutOffListeners } = api.server.calls.freshness;
+  const index = (await get('/v1/health/service/web')).headers.get('x-consul-index');
+  const listeners = cutOffListeners.size;
+  replica.quorum = false;
+  const blocked = get(`/v1/health/service/web?index=${index}&wait=10m`, { signal: AbortSignal.timeout(30_000) });
+  await until('the query waits', () => cutOffListeners.size > listeners);
+  cutOff();
+  expect((await blocked).headers.get('x-consul-lastcontact')).toSatisfy(isTrueAge);
+});
+
 it('xDS keeps the connection of a client that is subscribing when the member is cut off', async () => {
   const { ads, cutOff, replica } = await start();
   replica.quorum = false;

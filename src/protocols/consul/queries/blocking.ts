@@ -110,6 +110,8 @@ class BlockingQuery extends LongPoll implements Requester, QueryWaiter {
   private seen: Fingerprint | undefined;
   /** True once a read barrier has replaced a result that exceeded `max_stale`. */
   private isConfirmed = false;
+  /** Decided on arrival, because the read barrier can last until the member is cut off. */
+  private readonly hasArrivedLate: boolean;
 
   constructor(
     private readonly request: ConsulRequest,
@@ -120,6 +122,7 @@ class BlockingQuery extends LongPoll implements Requester, QueryWaiter {
   ) {
     super(request.call);
     this.form = formOf(request);
+    this.hasArrivedLate = this.waitsInVain;
     const waitMs = waitIn(request);
     this.end = known === undefined ? 0 : performance.now() + waitMs;
   }
@@ -213,7 +216,7 @@ class BlockingQuery extends LongPoll implements Requester, QueryWaiter {
     this.seen = response.fingerprint;
     this.request.responses.watches.add(this, revision);
     // Later queries wait as usual, or a client without another member would spin.
-    if (!this.waitsInVain) call.freshness.cutOffListeners.add(this.onCutOff);
+    if (!this.hasArrivedLate || !this.waitsInVain) call.freshness.cutOffListeners.add(this.onCutOff);
     this.wait(this.end - performance.now());
   }
 
