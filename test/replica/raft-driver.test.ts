@@ -12,7 +12,8 @@ async function appliesBeforeNotice(through: 'leader' | 'follower') {
   vi.spyOn(present(leader.transport, 'the leader runs'), 'flush').mockImplementation(() => {
     if (leader.running.status().commitIndex > commitIndex) versions.push(leader.versionOf('key'));
   });
-  const response = (through === 'leader' ? leader : cluster.followers[0]).put('key');
+  const writer = through === 'leader' ? leader : present(cluster.followers[0], 'there is a follower');
+  const response = writer.put('key');
   await cluster.settle();
   expect(response.status).toBe('OK');
   expect(versions).not.toEqual([]);
