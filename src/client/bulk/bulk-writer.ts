@@ -155,8 +155,8 @@ export class BulkWriter implements Closable {
       const flushed = await this.flush(options);
       // A callback may have written something meanwhile, such as a record of the rejection.
       if (flushed.number === this.last) return flushed;
-      const hasEndedItself = this.broken !== undefined && this.acknowledged === this.last;
-      return hasEndedItself ? this.flushed : await this.flush(options);
+      const hasEndedCleanly = this.broken !== undefined && this.acknowledged === this.last;
+      return hasEndedCleanly ? this.flushed : await this.flush(options);
     } finally {
       this.close();
     }

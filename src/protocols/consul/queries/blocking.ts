@@ -110,7 +110,7 @@ class BlockingQuery extends LongPoll implements Requester, QueryWaiter {
   private seen: Fingerprint | undefined;
   /** True once a read barrier has replaced a result that exceeded `max_stale`. */
   private isConfirmed = false;
-  /** Decided on arrival, because the read barrier can last until the member is cut off. */
+  /** True if the member was already cut off when the query arrived, and not only when its read barrier ended. */
   private readonly hasArrivedLate: boolean;
 
   constructor(
