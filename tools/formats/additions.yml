@@ -3,11 +3,3 @@
 #   level: the name of the unreleased feature level (src/base/levels.ts) from which members write it
 #   needsNoLevel: the reason why it is safe beside members of the last release
 # `npm run release:formats` removes all entries.
-- needsNoLevel: Version 0.9.0 reads only the fields of a summary that it knows, and this version accepts one without these.
-  paths:
-    - 'other[summary].learners'
-    - 'other[summary].memberIds'
-    - 'other[summary].restoreId'
-- needsNoLevel: It only describes a member in status reports, and version 0.9.0 does not act on it.
-  paths:
-    - 'peerResults[status].report.lagging'
