@@ -16,7 +16,11 @@ const { ConfigService, RegistryService } = quorate.v1;
 export const requestTimeoutMs = 2_000;
 const firstBackoffMs = 100;
 const maxBackoffMs = 1_000;
-const channelOptions = { 'grpc.max_reconnect_backoff_ms': maxBackoffMs, 'grpc.keepalive_time_ms': 30_000 };
+const channelOptions = {
+  'grpc.max_reconnect_backoff_ms': maxBackoffMs,
+  'grpc.keepalive_time_ms': 30_000,
+  'grpc.enable_http_proxy': 0, // By default, gRPC connects through the shell's http_proxy.
+};
 
 /** Returns the error's detail of type `google.rpc.ErrorInfo` or `google.rpc.RetryInfo`, if it has one. */
 function detailOf(error, type) {

@@ -21,7 +21,9 @@ export function startExample(
   words: readonly string[] = [],
   [file = '', ...args]: readonly string[] = [process.execPath, packageFile('examples/plain-grpc/main.mjs')],
 ) {
-  const program = new RunningCommand(spawn(file, [...args, ...words], { env }));
+  // gRPC sends even loopback traffic to a proxy by default. Nothing listens at this one.
+  const behindProxy = { http_proxy: 'http://127.0.0.1:1', ...env };
+  const program = new RunningCommand(spawn(file, [...args, ...words], { env: behindProxy }));
   onTestFinished(() => program.signal('SIGKILL'));
   const printed = (label: string) =>
     program.output.split('\n').flatMap((line) => (line.startsWith(label) ? line.slice(label.length + 1) : []));

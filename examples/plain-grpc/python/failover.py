@@ -39,6 +39,7 @@ def open_channel(**service_config):
         "grpc.http2.ping_timeout_ms": 3_000,
         "grpc.http2.max_pings_without_data": 0,
         "grpc.max_reconnect_backoff_ms": 1_000,
+        "grpc.enable_http_proxy": 0,
     }
     return grpc.aio.insecure_channel(target, list(options.items()))
 
