@@ -20,8 +20,8 @@ type label struct {
 func (t *transport) label(name string, asOf time.Time) label {
 	l := label{Name: name, AsOfMs: asOf.UnixMilli()}
 	l.Cluster, _ = t.cluster.Load().(string)
-	for _, member := range t.members {
-		l.Endpoints = append(l.Endpoints, strings.ToLower(member.Host))
+	for _, each := range t.endpoints {
+		l.Endpoints = append(l.Endpoints, strings.ToLower(each.url.Host))
 	}
 	return l
 }

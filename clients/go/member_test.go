@@ -19,6 +19,7 @@ import (
 type fakeMember struct {
 	*httptest.Server
 	isSilent atomic.Bool
+	isCutOff atomic.Bool // It then serves stale polls, and nothing else.
 
 	mu      sync.Mutex
 	updates map[string]object
@@ -85,13 +86,19 @@ func (m *fakeMember) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if m.isSilent.Load() {
 		<-r.Context().Done()
 	}
+	if m.isCutOff.Load() && received.AllowStale {
+		response["staleMs"] = 5000
+	} else if m.isCutOff.Load() {
+		w.WriteHeader(http.StatusServiceUnavailable)
+		response = object{"reason": "NO_QUORUM"}
+	}
 	_ = json.NewEncoder(w).Encode(response)
 }
 
 func (m *fakeMember) news(received poll) (response object, isDue bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	response, isDue, m.isWoken = object{}, m.isWoken || received.WaitMs == 0, false
+	response, isDue, m.isWoken = object{}, m.isWoken || received.WaitMs == 0 || m.isCutOff.Load(), false
 	for kind, reports := range map[string][]report{"documents": received.Documents, "services": received.Services} {
 		list := []object{}
 		for _, each := range reports {

@@ -131,10 +131,10 @@ func newProcess(t *transport, me Instance, log *slog.Logger) *process {
 	p.outage.started = make(chan struct{})
 	p.next = poll{Consumer: me.consumer(), Zone: me.Zone}
 	p.ctx, p.stop = context.WithCancel(context.Background())
-	t.control.onFailover = func(member int64) {
+	t.control.onFailover = func(failed member) {
 		p.mu.Lock()
 		defer p.mu.Unlock()
-		if p.interrupt != nil && t.polls.member.Load() == member {
+		if p.interrupt != nil && t.polls.member.Load() == failed {
 			p.interrupt()
 		}
 	}
@@ -256,7 +256,7 @@ func (p *process) patience() (shortest time.Duration, isAwaited bool) {
 
 // timeout keeps one dead host from using up the time in which another member could improve on a stale or cached value.
 func (p *process) timeout() time.Duration {
-	if patience, _ := p.patience(); p.tried < len(p.transport.members)-1 {
+	if patience, _ := p.patience(); p.tried < p.transport.size()-1 {
 		return patience
 	}
 	return requestTimeout
@@ -293,7 +293,7 @@ func (p *process) run() {
 			p.tried, p.triedServices = 0, added
 		}
 		// A pick may be waiting for a service that this poll lacks, and cannot outlast the timeouts of all members.
-		p.transport.polls.onFailover = func(int64) {
+		p.transport.polls.onFailover = func(member) {
 			p.tried++
 			p.mu.Lock()
 			defer p.mu.Unlock()
@@ -324,16 +324,16 @@ func (p *process) onPolled(documents, services []subscription, received updates,
 	}
 	if result.stale > 0 {
 		// Another member may be fresher, and this one serves no documents.
-		member := p.transport.polls.member.Load()
-		p.transport.skip(member)
-		p.transport.polls.stale[member] = true
+		stale := p.transport.polls.member.Load().(member)
+		p.transport.skip(stale)
+		p.transport.polls.stale[stale] = true
 		p.tried, problem = p.tried+1, errStale
 	} else if err == nil {
 		p.tried, p.polledServices = 0, p.triedServices
 		clear(p.transport.polls.stale)
 	}
 	pause := p.retries.note(problem, pollPause)
-	if result.isOutage = p.tried >= len(p.transport.members); result.isOutage || problem == nil {
+	if result.isOutage = p.tried >= p.transport.size(); result.isOutage || problem == nil {
 		p.outage.set(result.isOutage)
 	}
 	for _, each := range slices.Concat(documents, services) {

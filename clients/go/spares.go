@@ -3,7 +3,6 @@ package quorate
 import (
 	"context"
 	"io"
-	"net"
 	"net/http"
 	"sync"
 	"time"
@@ -17,44 +16,44 @@ const spareTimeout = 30 * time.Second
 type spares struct {
 	mu sync.Mutex
 	// The members that have timed out. The value is nil unless a connection is waiting.
-	slow map[int64]*spare
+	slow map[member]*spare
 }
 
 type spare struct{ cancel context.CancelFunc }
 
 type spareKey struct{}
 
-// dialerFor returns a dialer whose timeout suits the request. It includes the name lookup.
-func dialerFor(ctx context.Context) *net.Dialer {
+// dialTimeout returns the time that a new connection for this request may take.
+func dialTimeout(ctx context.Context) time.Duration {
 	if ctx.Value(spareKey{}) != nil {
-		return &net.Dialer{Timeout: spareTimeout}
+		return spareTimeout
 	}
-	return &net.Dialer{Timeout: requestTimeout}
+	return requestTimeout
 }
 
-func (s *spares) noteTimeout(member int64) {
+func (s *spares) noteTimeout(to member) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.slow == nil {
-		s.slow = map[int64]*spare{}
+		s.slow = map[member]*spare{}
 	}
-	if _, isSlow := s.slow[member]; !isSlow {
-		s.slow[member] = nil
+	if _, isSlow := s.slow[to]; !isSlow {
+		s.slow[to] = nil
 	}
 }
 
 // start opens a connection beside a request, if its member is slow and has none waiting.
-func (s *spares) start(via http.RoundTripper, member int64, beside *http.Request) {
+func (s *spares) start(via http.RoundTripper, to member, beside *http.Request) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if waiting, isSlow := s.slow[member]; !isSlow || waiting != nil {
+	if waiting, isSlow := s.slow[to]; !isSlow || waiting != nil {
 		return
 	}
-	ctx, cancel := context.WithTimeout(context.WithValue(context.Background(), spareKey{}, true), spareTimeout)
+	ctx, cancel := context.WithTimeout(context.WithValue(context.WithoutCancel(beside.Context()), spareKey{}, true), spareTimeout)
 	started, target := &spare{cancel}, *beside.URL
-	s.slow[member] = started
+	s.slow[to] = started
 	target.Path, target.RawQuery = "/api/v1/", ""
-	req := &http.Request{Method: http.MethodGet, URL: &target, Header: beside.Header.Clone()}
+	req := &http.Request{Method: http.MethodGet, URL: &target, Host: beside.Host, Header: beside.Header.Clone()}
 	go func() {
 		defer cancel()
 		// Any response shows that the member has accepted the connection.
@@ -64,19 +63,19 @@ func (s *spares) start(via http.RoundTripper, member int64, beside *http.Request
 		}
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		if s.slow[member] == started {
-			delete(s.slow, member)
+		if s.slow[to] == started {
+			delete(s.slow, to)
 		}
 	}()
 }
 
-func (s *spares) forget(member int64) {
+func (s *spares) forget(to member) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if waiting := s.slow[member]; waiting != nil {
+	if waiting := s.slow[to]; waiting != nil {
 		waiting.cancel()
 	}
-	delete(s.slow, member)
+	delete(s.slow, to)
 }
 
 func (s *spares) clear() {

@@ -2,12 +2,10 @@ package quorate
 
 import (
 	"cmp"
-	"context"
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
 	"fmt"
-	"net"
 	"os"
 	"sync/atomic"
 )
@@ -53,7 +51,8 @@ func (f *tlsFiles) readPair() error {
 	return nil
 }
 
-func (f *tlsFiles) dial(ctx context.Context, network, address string) (net.Conn, error) {
+// config returns the settings for a new connection.
+func (f *tlsFiles) config() *tls.Config {
 	// The last certificates stay if a file is a pipe, or is unusable in the middle of a rotation.
 	if isRegular(f.ca) {
 		_ = f.readCA()
@@ -63,9 +62,7 @@ func (f *tlsFiles) dial(ctx context.Context, network, address string) (net.Conn,
 	}
 	// Certificates would leave out one from a CA that the member does not name, and the member could not say why.
 	present := func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return f.pair.Load(), nil }
-	config := &tls.Config{RootCAs: f.pool.Load(), GetClientCertificate: present}
-	dialer := tls.Dialer{NetDialer: dialerFor(ctx), Config: config}
-	return dialer.DialContext(ctx, network, address)
+	return &tls.Config{RootCAs: f.pool.Load(), GetClientCertificate: present}
 }
 
 func isRegular(path string) bool {

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"crypto/tls"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -12,6 +13,7 @@ import (
 	"math/rand/v2"
 	"net"
 	"net/http"
+	"net/netip"
 	"net/url"
 	"os"
 	"regexp"
@@ -50,18 +52,19 @@ type request struct {
 type channel struct {
 	http       http.RoundTripper
 	turn       chan struct{} // Holds a token while a request is in progress.
-	member     atomic.Int64  // The member of the latest request.
-	onFailover func(member int64)
+	member     atomic.Value  // The member of the latest request.
+	onFailover func(member)
 	spares     spares
-	stale      map[int64]bool // The members that a retry would not help. Only the goroutine that polls changes it.
+	stale      map[member]bool // The members that a retry would not help. Only the goroutine that polls changes it.
 }
 
 // A transport sends requests to /api/v1, and fails over between members.
 type transport struct {
 	polls, control *channel
-	members        []url.URL
+	endpoints      []*endpoint
 	current        atomic.Int64
-	responsive     []atomic.Bool // True for the members that have responded, and have not timed out since.
+	lifetime       context.Context // Ends the lookups.
+	end            context.CancelFunc
 	tokenFile      string
 	token          atomic.Value
 	cluster        atomic.Value // The identity that a member last reported. Members before 0.6.0 report none.
@@ -81,14 +84,15 @@ func newTransport(config Config) (*transport, error) {
 	if config.TLS != nil || os.Getenv("QUORATE_CACERT") != "" || strings.Contains(strings.Join(config.Endpoints, ","), "https://") {
 		scheme = "https://"
 	}
-	var files *tlsFiles
+	tlsConfig := func() *tls.Config { return config.TLS }
 	if scheme == "https://" && config.TLS == nil {
-		var err error
-		if files, err = tlsFilesFromEnv(); err != nil {
+		files, err := tlsFilesFromEnv()
+		if err != nil {
 			return nil, err
 		}
+		tlsConfig = files.config
 	}
-	t := &transport{polls: newChannel(config, files), control: newChannel(config, files), tokenFile: config.TokenFile}
+	t := &transport{polls: newChannel(config, tlsConfig), control: newChannel(config, tlsConfig), tokenFile: config.TokenFile}
 	for _, endpoint := range config.Endpoints {
 		if endpoint = strings.TrimSpace(endpoint); !strings.Contains(endpoint, "://") {
 			endpoint = scheme + endpoint
@@ -97,35 +101,24 @@ func newTransport(config Config) (*transport, error) {
 		if err != nil || u.Host == "" || u.User != nil || len(u.Path) > 1 || (u.Scheme != "http" && u.Scheme != "https") {
 			return nil, errors.New("an endpoint must be host:port, http://host:port or https://host:port")
 		}
-		t.members = append(t.members, *u)
+		t.endpoints = append(t.endpoints, newEndpoint(*u, config.Transport != nil))
 	}
-	t.responsive = make([]atomic.Bool, len(t.members))
-	t.current.Store(rand.N(int64(len(t.members))))
+	t.lifetime, t.end = context.WithCancel(context.Background())
+	t.current.Store(rand.N(int64(len(t.endpoints))))
 	t.token.Store(strings.TrimSpace(config.Token))
 	return t, t.readToken()
 }
 
-func newChannel(config Config, files *tlsFiles) *channel {
-	c := &channel{http: config.Transport, turn: make(chan struct{}, 1), onFailover: func(int64) {}, stale: map[int64]bool{}}
-	if c.http == nil {
-		// It uses no proxy and follows no redirects, so the token goes only to members.
-		direct := &http.Transport{
-			TLSClientConfig: config.TLS,
-			DialContext: func(ctx context.Context, network, address string) (net.Conn, error) {
-				return dialerFor(ctx).DialContext(ctx, network, address)
-			},
-			TLSHandshakeTimeout: spareTimeout,
-			MaxIdleConnsPerHost: 1,
-			DisableCompression:  true,
-		}
-		if c.http = direct; files != nil {
-			direct.DialTLSContext = files.dial
-		}
+func newChannel(config Config, tlsConfig func() *tls.Config) *channel {
+	c := &channel{http: config.Transport, turn: make(chan struct{}, 1), onFailover: func(member) {}, stale: map[member]bool{}}
+	if c.member.Store(member{}); c.http == nil {
+		c.http = newDirectTransport(tlsConfig)
 	}
 	return c
 }
 
 func (t *transport) close() {
+	t.end()
 	for _, each := range []*channel{t.polls, t.control} {
 		each.spares.clear()
 		(&http.Client{Transport: each.http}).CloseIdleConnections()
@@ -145,23 +138,40 @@ func (t *transport) readToken() error {
 	return cmp.Or(err, fmt.Errorf("%s must contain one token", t.tokenFile))
 }
 
-// skip moves on to the next member, unless another request already has.
-func (t *transport) skip(member int64) {
-	t.current.CompareAndSwap(member, (member+1)%int64(len(t.members)))
+// size returns the number of members. A name that has not been resolved yet counts as one.
+func (t *transport) size() (size int) {
+	for _, each := range t.endpoints {
+		size += len(each.known())
+	}
+	return size
 }
 
-// attempts yields each member in turn, and before one that has never responded, those that have. A firewall may drop all
-// packets to the former, and a load balancer that has just failed may work at the next attempt.
-func (t *transport) attempts(via *channel, wait time.Duration) iter.Seq2[int64, bool] {
-	return func(yield func(member int64, isOutOfTurn bool) bool) {
-		first, size := t.current.Load(), int64(len(t.members))
+// skip moves on to the next endpoint, and this one to its next address, unless another request already has.
+func (t *transport) skip(failed member) {
+	t.endpoints[failed.endpoint].skip(failed.address)
+	t.current.CompareAndSwap(failed.endpoint, (failed.endpoint+1)%int64(len(t.endpoints)))
+}
+
+// next returns the first member of an endpoint that is not in tried. If there is none, it returns the one in use.
+func (t *transport) next(endpoint int64, tried map[member]bool) (next member, isUntried bool) {
+	addresses := t.endpoints[endpoint].known()
+	at := slices.IndexFunc(addresses, func(each netip.Addr) bool { return !tried[member{endpoint, each}] })
+	return member{endpoint, addresses[max(0, at)]}, at >= 0
+}
+
+// attempts yields each endpoint in turn, and before one that has never responded, those that have. A firewall may drop all
+// packets to the former, and a load balancer that has just failed may work at the next attempt. It then yields the
+// endpoints that have further addresses, until the caller has added all members to tried.
+func (t *transport) attempts(via *channel, wait time.Duration, tried map[member]bool) iter.Seq2[int64, bool] {
+	return func(yield func(endpoint int64, isOutOfTurn bool) bool) {
+		first, size := t.current.Load(), int64(len(t.endpoints))
 		failed, retryUntil := map[int64]bool{}, time.Time{}
-		try := func(member int64, isOutOfTurn bool) bool {
+		try := func(endpoint int64, isOutOfTurn bool) bool {
 			started := time.Now()
-			if !yield(member, isOutOfTurn) {
+			if !yield(endpoint, isOutOfTurn) {
 				return false
 			}
-			if failed[member] = true; !t.responsive[member].Load() {
+			if failed[endpoint] = true; !t.endpoints[endpoint].responsive.Load() {
 				retryUntil = time.Now().Add(retryTime)
 			} else if retryUntil.IsZero() {
 				retryUntil = started.Add(min(wait, time.Since(started)) + retryTime)
@@ -170,16 +180,28 @@ func (t *transport) attempts(via *channel, wait time.Duration) iter.Seq2[int64, 
 		}
 		for attempt := range size {
 			next := (first + attempt) % size
-			for retries := 0; retries < maxRetries && !t.responsive[next].Load(); retries++ {
+			for retries := 0; retries < maxRetries && !t.endpoints[next].responsive.Load(); retries++ {
 				for other := range size {
 					isDue := !failed[other] || time.Now().Before(retryUntil)
-					if isDue && t.responsive[other].Load() && !via.stale[other] && !try(other, true) {
+					_, mayBeFresh := t.next(other, via.stale)
+					if isDue && t.endpoints[other].responsive.Load() && mayBeFresh && !try(other, true) {
 						return
 					}
 				}
 			}
 			if !try(next, false) {
 				return
+			}
+		}
+		// The bound ends the round if every lookup returns new addresses.
+		for range t.size() {
+			for attempt := range size {
+				next := (first + attempt) % size
+				if _, isUntried := t.next(next, tried); isUntried {
+					if t.current.Store(next); !yield(next, false) {
+						return
+					}
+				}
 			}
 		}
 	}
@@ -197,10 +219,10 @@ func (t *transport) do(ctx context.Context, via *channel, r request) error {
 	if err != nil {
 		return err
 	}
-	tokenErr, failures := t.readToken(), []string{}
-	for index, isOutOfTurn := range t.attempts(via, r.wait) {
-		via.member.Store(index)
-		err := t.send(ctx, via, index, r, body)
+	tokenErr, failures, tried := t.readToken(), []string{}, map[member]bool{}
+	for index, isOutOfTurn := range t.attempts(via, r.wait, tried) {
+		to, err := t.send(ctx, via, index, tried, r, body)
+		tried[to] = true
 		if isOutOfTurn && (err == nil || statusOf(err) != 0) {
 			t.current.Store(index)
 		}
@@ -213,8 +235,8 @@ func (t *transport) do(ctx context.Context, via *channel, r request) error {
 		}
 		if timeout := net.Error(nil); errors.As(err, &timeout) && timeout.Timeout() {
 			// A second timeout would use up the time that a lease leaves for the other members.
-			t.responsive[index].Store(false)
-			via.spares.noteTimeout(index)
+			t.endpoints[index].responsive.Store(false)
+			via.spares.noteTimeout(to)
 			err = errors.New("timed out")
 		}
 		if r.wait > 0 && r.unheld != nil {
@@ -224,23 +246,36 @@ func (t *transport) do(ctx context.Context, via *channel, r request) error {
 			}
 		}
 		if isOutOfTurn {
+			t.endpoints[index].skip(to.address)
 			continue
 		}
-		failures = append(failures, fmt.Sprintf("%s: %v", t.members[index].Host, err))
-		t.skip(index)
-		via.onFailover(index)
+		failures = append(failures, fmt.Sprintf("%s: %v", t.endpoints[index].url.Host, err))
+		t.skip(to)
+		via.onFailover(to)
 	}
 	slices.Sort(failures)
-	return fmt.Errorf("%w: %s", ErrUnreachable, strings.Join(failures, "; "))
+	return fmt.Errorf("%w: %s", ErrUnreachable, strings.Join(slices.Compact(failures), "; "))
 }
 
-func (t *transport) send(ctx context.Context, via *channel, member int64, r request, body []byte) error {
-	target, timeout := t.members[member], requestTimeout
+// send tries one member of an endpoint, and returns which.
+func (t *transport) send(ctx context.Context, via *channel, endpoint int64, tried map[member]bool, r request, body []byte) (member, error) {
+	timeout := requestTimeout
 	if r.timeout != nil {
 		timeout = r.timeout()
 	}
 	ctx, cancel := context.WithTimeout(ctx, r.wait+timeout)
 	defer cancel()
+	err := t.endpoints[endpoint].resolve(ctx, t.lifetime)
+	to, _ := t.next(endpoint, tried)
+	if via.member.Store(to); err != nil {
+		return to, err
+	}
+	return to, t.exchange(ctx, via, to, r, body)
+}
+
+func (t *transport) exchange(ctx context.Context, via *channel, to member, r request, body []byte) error {
+	endpoint := t.endpoints[to.endpoint]
+	target := endpoint.url
 	if target.Path, target.RawQuery = "/api/v1/"+r.path, r.query; r.method == http.MethodGet {
 		body = nil
 	}
@@ -257,17 +292,18 @@ func (t *transport) send(ctx context.Context, via *channel, member int64, r requ
 	if token := t.token.Load().(string); token != "" {
 		req.Header.Set("Authorization", "Bearer "+token)
 	}
-	via.spares.start(via.http, member, req)
+	req = routed(req, endpoint, to.address)
+	via.spares.start(via.http, to, req)
 	res, err := via.http.RoundTrip(req)
 	if err != nil {
 		return err
 	}
 	defer res.Body.Close()
-	t.responsive[member].Store(true)
+	endpoint.responsive.Store(true)
 	if res.StatusCode < http.StatusInternalServerError {
 		via.spares.clear()
 	} else {
-		via.spares.forget(member)
+		via.spares.forget(to)
 	}
 	if cluster := res.Header.Get("Quorate-Cluster"); clusterIdentity.MatchString(cluster) {
 		t.cluster.Store(cluster)
