@@ -3,7 +3,7 @@
 import path from 'node:path';
 import { InvalidArgumentError } from 'commander';
 import { QuorateError } from '../base/errors.js';
-import { type Address, parseAddress } from '../base/settings/address.js';
+import { type Address, bracketsHint, parseAddress } from '../base/settings/address.js';
 import { resolveUserPath } from '../base/system/user-path.js';
 import { durationHelp, parseDuration } from '../base/text/duration.js';
 import { parseInstantOrAge } from '../base/text/instant.js';
@@ -124,7 +124,7 @@ export function instanceAddress(text: string): Address {
 /** An IPv6 host must be in brackets. */
 function hostAndPort(text: string, example: string): Address {
   const parsed = parseAddress(text);
-  if (!parsed) throw new InvalidArgumentError(`Expected host:port, such as ${example}.`);
+  if (!parsed) throw new InvalidArgumentError(`Expected host:port, such as ${example}${bracketsHint(text)}.`);
   return parsed;
 }
 

@@ -1,6 +1,7 @@
 /** The addresses and the settings file of a cluster on this host. */
 import { writeFileSync } from 'node:fs';
 import path from 'node:path';
+import { formatAddress } from '../base/settings/address.js';
 import { nacosGrpcOffset } from '../base/settings/nacos-ports.js';
 import { freeNacosPort, freePort, releasePort } from './ports.js';
 
@@ -22,7 +23,7 @@ export async function membersOnFreePorts(
   host = '127.0.0.1',
 ): Promise<MemberAddresses[]> {
   const address = async (listener?: Listener) =>
-    `${host}:${await (listener === 'nacos' ? freeNacosPort() : freePort())}`;
+    formatAddress({ host, port: await (listener === 'nacos' ? freeNacosPort() : freePort()) });
   const members: MemberAddresses[] = [];
   while (members.length < count) {
     const optional: Partial<Record<Listener, string>> = {};

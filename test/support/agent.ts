@@ -42,9 +42,14 @@ export class TestAgent {
   }
 
   /** Chooses the ports without starting the agent. */
-  static async prepare(cluster: TestCluster, ...flags: string[]): Promise<TestAgent> {
+  static prepare(cluster: TestCluster, ...flags: string[]): Promise<TestAgent> {
+    return TestAgent.prepareOn('127.0.0.1', cluster, ...flags);
+  }
+
+  /** @param host an IPv6 address needs brackets */
+  static async prepareOn(host: string, cluster: TestCluster, ...flags: string[]): Promise<TestAgent> {
     const [http, dns] = await freePorts(2);
-    return new TestAgent(cluster, flags, `127.0.0.1:${http}`, `127.0.0.1:${dns}`);
+    return new TestAgent(cluster, flags, `${host}:${http}`, `${host}:${dns}`);
   }
 
   boot(...flags: string[]): RunningCommand {

@@ -36,12 +36,25 @@ export function parseAddress(text: string): Address | undefined {
   return { host: plain, port };
 }
 
+/** Returns the fix for an IPv6 address and port without brackets, such as "fd77::1:7101", or "" for any other text. */
+export function bracketsHint(text: string): string {
+  const [, host = '', port] = /^(.*:.*):(\d{1,5})$/.exec(text) ?? [];
+  if (port === undefined || !isIPv6(host))
+    return isIPv6(text) ? `: put an IPv6 address in brackets, as in [${text}]:PORT` : '';
+  return `: put an IPv6 address in brackets, as in [${host}]:${port}`;
+}
+
 /**
- * Accepts a host name or an IPv4 address. Text with only digits and dots must be a valid address, which rules out
- * "127.0.0.256".
+ * Accepts a host name, or an IP address without brackets. Text with only digits and dots must be a valid address, which
+ * rules out "127.0.0.256".
  */
 export function isHost(host: string): boolean {
-  return /^[\d.]+$/.test(host) ? isIP(host) === 4 : hostName.test(host);
+  return /^[\d.]+$|:/.test(host) ? isIP(host) !== 0 : hostName.test(host);
+}
+
+/** Whether other hosts can connect to this one. A zone ID, as in fe80::1%eth0, is meaningful only on its own host. */
+export function isNodeAddress(host: string): boolean {
+  return isHost(host) && !isUnspecified(host) && !host.includes('%');
 }
 
 /** Formats an address as "host:port", with brackets around an IPv6 host. */

@@ -1,7 +1,7 @@
 import { hostname } from 'node:os';
 import path from 'node:path';
 import { type Command, InvalidArgumentError, Option } from 'commander';
-import { type Address, isHost, isLoopback, isUnspecified } from '../../base/settings/address.js';
+import { type Address, isLoopback, isNodeAddress, withoutBrackets } from '../../base/settings/address.js';
 import { exitAfterLogs } from '../../base/system/log-output.js';
 import { warnIfOrphansLeak } from '../../base/system/orphans.js';
 import { checkNodeName } from '../../core/model/validate.js';
@@ -127,12 +127,13 @@ function listener(flags: string, description: string, port: number): Option {
 
 function recursor(text: string, previous: readonly Address[] = []): Address[] {
   const parsed = parseRecursor(text);
-  if (!parsed) throw new InvalidArgumentError('Expected host or host:port, such as 10.0.0.2:53.');
+  if (!parsed) throw new InvalidArgumentError('Expected host or host:port, such as 10.0.0.2:53 or [fd00::2]:53.');
   return [...previous, parsed];
 }
 
 function host(text: string): string {
-  if (!isHost(text) || isUnspecified(text))
+  const bare = withoutBrackets(text);
+  if (!isNodeAddress(bare))
     throw new InvalidArgumentError('Expected an IP address or host name that other hosts can connect to.');
-  return text;
+  return bare;
 }

@@ -1,5 +1,6 @@
 /** Parses endpoints: `host:port`, `https://host:port`, and unambiguous variants such as `http://host:port/`. */
 import { QuorateError } from '../../base/errors.js';
+import { bracketsHint } from '../../base/settings/address.js';
 import { invalidArgument, list, text } from '../checks.js';
 
 /** The cluster that `quorate up` starts. */
@@ -46,5 +47,7 @@ export function parseEndpoint(given: string, usualPort = 7101): string {
 /** Returns a hint for fixing an invalid address. */
 function hintFor(address: string, usualPort: number): string {
   if (address.includes('/')) return ': remove the path';
-  return /^(?:\[[0-9A-Fa-f:.]+\]|[^\s:[\]]+)$/.test(address) ? `: add a port, as in ${address}:${usualPort}` : '';
+  return /^(?:\[[0-9A-Fa-f:.]+\]|[^\s:[\]]+)$/.test(address)
+    ? `: add a port, as in ${address}:${usualPort}`
+    : bracketsHint(address);
 }

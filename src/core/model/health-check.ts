@@ -1,5 +1,4 @@
 /** Converts health checks between the API message and the proto3 JSON stored in instances and service settings. */
-import { isIP } from 'node:net';
 import { decodeJson } from '../../base/bytes.js';
 import { limits } from '../../base/limits.js';
 import { isHost } from '../../base/settings/address.js';
@@ -78,7 +77,7 @@ function checkHttp(http: HttpCheck, field: string): void {
 function checkTls({ tls, verifyTls, serverName }: TlsOptions, field: string): void {
   if (!tls && (verifyTls || serverName !== ''))
     throw invalidField(`${field}.tls`, 'must be enabled to use verify_tls or server_name');
-  if (serverName !== '' && !isHost(serverName) && isIP(serverName) === 0)
+  if (serverName !== '' && !isHost(serverName))
     throw invalidField(`${field}.server_name`, `${shown(serverName)} must be a host name or an IP address`);
 }
 

@@ -7,7 +7,7 @@ import { isCommit } from '../../base/documents/provenance.js';
 import { QuorateError, type Reason } from '../../base/errors.js';
 import type { LeaseId, Revision } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
-import { isUnspecified, parseAddress } from '../../base/settings/address.js';
+import { bracketsHint, isUnspecified, parseAddress } from '../../base/settings/address.js';
 
 const namePattern = /^[A-Za-z0-9][A-Za-z0-9._-]*$/;
 const keyPattern = /^[A-Za-z0-9][A-Za-z0-9._/-]*$/;
@@ -101,7 +101,12 @@ export function checkMemberName(value: string, field = 'name'): void {
 export function checkMemberAddress(value: string, field: string): void {
   const parsed = parseAddress(value);
   if (!parsed || isUnspecified(parsed.host))
-    reject('INVALID_FIELD', field, shown(value), 'must be a host:port that the other members can connect to');
+    reject(
+      'INVALID_FIELD',
+      field,
+      shown(value),
+      `must be a host:port that the other members can connect to${bracketsHint(value)}`,
+    );
 }
 
 /**

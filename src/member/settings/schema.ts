@@ -5,6 +5,7 @@ import { present } from '../../base/assert.js';
 import { limits } from '../../base/limits.js';
 import {
   type Address,
+  bracketsHint,
   formatAddress,
   isHost,
   isLoopback,
@@ -54,7 +55,7 @@ const address = z
       code: 'custom',
       message: parsed
         ? `must be a specific host that others can connect to, not ${text}`
-        : `must be host:port with a port from 1 to 65535, such as 127.0.0.1:7101, not "${text}"`,
+        : `must be host:port with a port from 1 to 65535, such as 127.0.0.1:7101, not "${text}"${bracketsHint(text)}`,
     });
     return z.NEVER;
   });

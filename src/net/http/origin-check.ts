@@ -4,7 +4,7 @@
  * forgery), or read from one on loopback by pointing its own domain there (DNS rebinding).
  */
 import type { IncomingMessage } from 'node:http';
-import { isIP } from 'node:net';
+import { isIP, isIPv6 } from 'node:net';
 import { type Target, targetOf } from './target.js';
 
 type RequestHead = Pick<IncomingMessage, 'url' | 'method' | 'headers'>;
@@ -32,7 +32,7 @@ export class OriginCheck {
     private readonly onLoopback: () => boolean,
   ) {
     this.ownName = nameOf(address);
-    this.known = new Set(hosts.map(nameOf));
+    this.known = new Set(hosts.map((host) => nameOf(isIPv6(host) ? (hostOf(`http://[${host}]`) ?? host) : host)));
   }
 
   /**

@@ -5,7 +5,7 @@ import path from 'node:path';
 import { finished } from 'node:stream/promises';
 import { ExitCode, FatalError } from '../../base/errors.js';
 import type { Log } from '../../base/log.js';
-import { type Address, formatAddress } from '../../base/settings/address.js';
+import { type Address, formatAddress, isUnspecified } from '../../base/settings/address.js';
 import { notifyReady } from '../../base/system/service-manager.js';
 import { onFirstTerminationSignal } from '../../base/system/termination-signals.js';
 import { errorCode, errorMessage } from '../../base/thrown.js';
@@ -107,6 +107,13 @@ export async function runAgent(options: AgentOptions, log: Log): Promise<void> {
     const { tcp, udp } = new DnsProxy(dns, clusterDns, recursors);
     await bound(tcp.listen(dns), 'dns', dns, log);
     await bound(udp.bind({ address: dns.host, port: dns.port, exclusive: true }), 'dns', dns, log);
+    // Node.js cannot read a datagram's destination, so the kernel chooses the reply's source by its route.
+    if (isUnspecified(dns.host))
+      log.warn(
+        { dns: formatAddress(dns) },
+        'DNS listens on a wildcard address, so a UDP reply may come from another address than the client asked, and ' +
+          'the client then times out; set --dns to the address that clients use',
+      );
   }
 
   const reload = (): void => {

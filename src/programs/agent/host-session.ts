@@ -8,7 +8,7 @@ import { errorMessage } from '../../base/thrown.js';
 import { readCheck } from '../../core/model/agent-record-reader.js';
 import { StoredFields } from '../../core/model/stored-fields.js';
 import { CommandError, CommandExit } from '../../terminal/exit-codes.js';
-import { agentHeaders, agentPaths, unknownAgentReason } from '../../wire/agent.js';
+import { agentHeaders, agentPaths, invalidNodeAddress, unknownAgentReason } from '../../wire/agent.js';
 import type { AgentCredentials } from './credentials.js';
 import type { Definitions } from './definition-files.js';
 import { LocalChecks } from './local-checks.js';
@@ -205,13 +205,18 @@ export class HostSession {
   private rejection({ member, status, reason, body }: Reply, level: number = since.agents): Error {
     const text = body.toString().trim().slice(0, 500);
     const isTooOld = reason === 'LEVEL_NOT_KNOWN' || (status === 404 && text.startsWith('Invalid URL path'));
+    // During an update, another member may accept it.
+    const lacksIpv6 = text === invalidNodeAddress && this.host.address.includes(':');
     let cause = text;
     if (isTooOld) cause = `agents need feature level ${level}: update all members, then run "quorate cluster upgrade"`;
+    else if (lacksIpv6)
+      cause = `the IPv6 address ${this.host.address} needs members of 0.11.0 or later: update them, or use --address`;
     else if (text === 'ACL not found') cause = "the agent's credentials are invalid or have expired";
     else if (text === 'Permission denied')
       cause = `the agent needs a token, user or client certificate with the grant "node write ${this.host.node}"`;
     else if (status === 409) cause = `${text}: choose another name with --node, or wait until its lease has expired`;
-    const isFinal = isTooOld ? performance.now() - this.startedAt > levelWaitMs : status < 500 && status !== 429;
+    const isFinal =
+      isTooOld || lacksIpv6 ? performance.now() - this.startedAt > levelWaitMs : status < 500 && status !== 429;
     if (this.hasJoined || !isFinal) return new MemberError(member, cause, true);
     return new CommandError(`cannot join through ${member}: ${cause}`, status === 403 ? CommandExit.DENIED : undefined);
   }

@@ -1,12 +1,13 @@
 /** Forwards DNS queries to the upstream servers that Consul calls recursors. Responses are not cached. */
 import { createSocket } from 'node:dgram';
-import { connect, isIPv6 } from 'node:net';
+import { connect } from 'node:net';
 import type { Log } from '../../base/log.js';
 import { type Address, formatAddress } from '../../base/settings/address.js';
 import { ThrottledLog } from '../../base/throttled-log.js';
 import { errorMessage } from '../../base/thrown.js';
 import { Rcode } from '../../foreign/dns/rcode.js';
 import type { Transport } from '../../foreign/dns/response.js';
+import { udpTarget } from '../../net/udp-target.js';
 import type { AgentSettings } from './agent-settings.js';
 import { isResponseTo, isTruncated, lengthBytes, rcodeOf, withLength } from './dns-messages.js';
 
@@ -60,6 +61,7 @@ function isFinal(response: Buffer): boolean {
 /** Each exchange has its own connected socket, whose random port makes a response hard to forge. */
 async function exchange({ host, port }: Address, query: Buffer, transport: Transport, timeoutMs: number) {
   let close = (): void => {};
+  let hasEnded = false;
   let timer: NodeJS.Timeout | undefined;
   try {
     return await new Promise<Buffer>((resolve, reject) => {
@@ -68,11 +70,16 @@ async function exchange({ host, port }: Address, query: Buffer, transport: Trans
         if (isResponseTo(query, message)) resolve(message);
       };
       if (transport === 'udp') {
-        const socket = createSocket(isIPv6(host) ? 'udp6' : 'udp4');
-        close = () => void socket.close();
-        socket.on('error', reject).on('message', onMessage);
-        socket.once('connect', () => socket.send(query, (error) => error && reject(error)));
-        socket.connect(port, host);
+        udpTarget(host)
+          .then(({ type, ip }) => {
+            if (hasEnded) return;
+            const socket = createSocket(type);
+            close = () => void socket.close();
+            socket.on('error', reject).on('message', onMessage);
+            socket.once('connect', () => socket.send(query, (error) => error && reject(error)));
+            socket.connect(port, ip);
+          })
+          .catch(reject);
         return;
       }
       const socket = connect({ host, port });
@@ -88,6 +95,7 @@ async function exchange({ host, port }: Address, query: Buffer, transport: Trans
       socket.write(withLength(query));
     });
   } finally {
+    hasEnded = true;
     clearTimeout(timer);
     close();
   }

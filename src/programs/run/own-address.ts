@@ -1,9 +1,10 @@
 /** Finds the address to advertise: the local address that this host uses to reach the cluster. */
-import { createSocket } from 'node:dgram';
+import { createSocket, type Socket } from 'node:dgram';
 import { once } from 'node:events';
-import { createServer, isIPv6 } from 'node:net';
+import { createServer } from 'node:net';
 import { parseAddress } from '../../base/settings/address.js';
 import { errorMessage } from '../../base/thrown.js';
+import { udpTarget } from '../../net/udp-target.js';
 import { CommandError } from '../../terminal/exit-codes.js';
 
 /**
@@ -15,16 +16,18 @@ export async function ownAddress(endpoints: readonly string[]): Promise<string> 
   for (const endpoint of endpoints) {
     const target = parseAddress(endpoint);
     if (!target) continue;
-    const socket = createSocket(isIPv6(target.host) ? 'udp6' : 'udp4');
+    let socket: Socket | undefined;
     try {
+      const { type, ip } = await udpTarget(target.host);
+      socket = createSocket(type);
       const connected = once(socket, 'connect');
-      socket.connect(target.port, target.host);
+      socket.connect(target.port, ip);
       await connected;
       return socket.address().address;
     } catch (error) {
       cause = errorMessage(error);
     } finally {
-      socket.close();
+      socket?.close();
     }
   }
   throw new CommandError(

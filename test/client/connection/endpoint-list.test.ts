@@ -19,6 +19,8 @@ test.each([
   ['grpc://n1:7101', "endpoint 'grpc://n1:7101' is not host:port: remove the grpc://"],
   ['http://n1:7101/v3', "endpoint 'http://n1:7101/v3' is not host:port: remove the path"],
   ['http://n1', "endpoint 'http://n1' is not host:port: add a port, as in n1:7101"],
+  ['fd77::1:7101', "endpoint 'fd77::1:7101' is not host:port: put an IPv6 address in brackets, as in [fd77::1]:7101"],
+  ['::1', "endpoint '::1' is not host:port: put an IPv6 address in brackets, as in [::1]:PORT"],
   ['n1', "endpoint 'n1' is not host:port: add a port, as in n1:7101"],
   ['n1:71010', "endpoint 'n1:71010' is not host:port"],
   ['https://ann:secret@n1:7101', "endpoint 'https://…@n1:7101' is not host:port"],

@@ -241,6 +241,7 @@ describe('DNS', () => {
   it.each([
     [withDns('127.0.0.1:7101'), 'members[1].dns is 127.0.0.1:7101, which is already the client address of n1'],
     [withDns('10.0.0.1:53'), 'members[1].dns is 10.0.0.1:53, which other hosts can reach'],
+    [withDns('fd77::1:53'), 'put an IPv6 address in brackets, as in [fd77::1]:53'],
     [withDns('53'), 'members[1].dns must be host:port'],
     [`${minimal}dns: { ttl: 6s }\n`, 'dns.ttl must be between 0s and 5s, not 6s'],
     [`${minimal}dns: { ttl: 500ms }\n`, 'dns.ttl must be whole seconds'],

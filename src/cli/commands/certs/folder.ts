@@ -1,7 +1,6 @@
 /** Helpers shared by the certificate commands. The X.509 library is loaded lazily to keep other commands fast. */
 
 import { X509Certificate } from 'node:crypto';
-import { isIPv6 } from 'node:net';
 import path from 'node:path';
 import { type Command, InvalidArgumentError } from 'commander';
 import { isHost } from '../../../base/settings/address.js';
@@ -95,8 +94,7 @@ export function memberName(text: string): string {
 }
 
 export function host(text: string): string {
-  if (!isHost(text) && !isIPv6(text))
-    throw new InvalidArgumentError('Expected a host name or an IP address, without a port.');
+  if (!isHost(text)) throw new InvalidArgumentError('Expected a host name or an IP address, without a port.');
   return text;
 }
 

@@ -6,7 +6,7 @@ import type { Key } from '../../../base/ids.js';
 import { since } from '../../../base/levels.js';
 import { limits } from '../../../base/limits.js';
 import { lineageHeaders } from '../../../base/lineage.js';
-import { isHost, isUnspecified } from '../../../base/settings/address.js';
+import { isNodeAddress } from '../../../base/settings/address.js';
 import { errorMessage } from '../../../base/thrown.js';
 import { wallNow } from '../../../base/wall-clock.js';
 import { currentVersion } from '../../../core/machine/kv/range-query.js';
@@ -22,7 +22,7 @@ import { checkCheckCount } from '../../../foreign/consul/record-limits.js';
 import { type RecordTxn, transact } from '../../../server/call/record-txn.js';
 import type { KeepAliveBatcher } from '../../../server/grpc/keep-alive.js';
 import { drainQuery } from '../../../server/registry/drain-query.js';
-import { agentHeaders, agentPaths } from '../../../wire/agent.js';
+import { agentHeaders, agentPaths, invalidNodeAddress } from '../../../wire/agent.js';
 import { indexedAgents } from '../catalog/index-records.js';
 import { findCheck, nodeIn } from '../catalog/registrations.js';
 import { type Report, storeResults } from '../checks/check-writes.js';
@@ -80,7 +80,7 @@ function onJoin(request: ConsulRequest): void {
   const body = request.json(joinBody);
   const { Key: key = '', Address: address = '', Meta: meta, Services: services = [], Checks: checks = [] } = body;
   if (key.length < minKeyLength) throw consulError(400, `Key must have at least ${minKeyLength} characters`);
-  if (!isHost(address) || isUnspecified(address)) throw consulError(400, 'Invalid node address');
+  if (!isNodeAddress(address)) throw consulError(400, invalidNodeAddress);
   const sha256 = hashOfKey(key);
   call.readAt(undefined, ({ level }) => {
     if (level < since.agents) throw featureLevelError();

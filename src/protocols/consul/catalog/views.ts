@@ -248,7 +248,11 @@ export function agentServiceJson(view: ServiceView, datacenter: string): { reado
 
 /** Returns a node's tagged addresses. An external node has only those that were registered explicitly. */
 function taggedAddressesOf({ address, taggedAddresses, external }: NodeView): Readonly<Record<string, string>> {
-  return taggedAddresses ?? (external ? {} : { lan: address, lan_ipv4: address, wan: address, wan_ipv4: address });
+  const family = address.includes(':') ? 'ipv6' : 'ipv4';
+  return (
+    taggedAddresses ??
+    (external ? {} : { lan: address, [`lan_${family}`]: address, wan: address, [`wan_${family}`]: address })
+  );
 }
 
 export function nodeJson(node: NodeView, datacenter: string): Json {

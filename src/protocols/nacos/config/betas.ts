@@ -1,5 +1,4 @@
 /** A beta is a manual release of one document to the consumers whose `ip` label is listed. */
-import { isIP } from 'node:net';
 import { isHost } from '../../../base/settings/address.js';
 import type { StateMachine } from '../../../core/machine/state-machine.js';
 import { type DocumentName, fullName } from '../../../core/model/config-keys.js';
@@ -18,8 +17,7 @@ import { ErrorCode, invalid, nacosError } from '../errors.js';
 /** @throws QuorateError if the list is invalid or too long */
 export function betaStep(betaIps: string): Step {
   const ips = betaIps.split(',', 1_000).flatMap((each) => each.trim() || []);
-  if (ips.length === 0 || !ips.every((ip) => isIP(ip) !== 0 || isHost(ip)))
-    throw invalid('betaIps must be a comma-separated list of IP addresses');
+  if (ips.length === 0 || !ips.every(isHost)) throw invalid('betaIps must be a comma-separated list of IP addresses');
   const expression = `ip in (${ips.join(',')})`;
   metadataFilter(expression, 'betaIps');
   const who = { services: [], zones: [], versions: [], expressions: [expression] };

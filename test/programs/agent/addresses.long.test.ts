@@ -1,0 +1,99 @@
+import { createSocket } from 'node:dgram';
+import { once } from 'node:events';
+import { createServer, request } from 'node:http';
+import { networkInterfaces } from 'node:os';
+import { afterAll, beforeAll, describe, expect, it, onTestFailed, onTestFinished } from 'vitest';
+import { TestAgent } from '../../support/agent.js';
+import { TestCluster } from '../../support/cluster.js';
+import { freePort } from '../../support/ports.js';
+import { until } from '../../support/until.js';
+
+const hasIpv6 = Object.values(networkInterfaces()).some((all) => all?.some(({ address }) => address === '::1'));
+
+describe.skipIf(!hasIpv6)('on an IPv6 host', () => {
+  let cluster: TestCluster;
+  beforeAll(async () => {
+    cluster = await TestCluster.start({ members: 1, host: '::1', settings: "http: { hosts: ['fd77:0::1'] }" });
+  });
+  afterAll(() => cluster.stop());
+
+  async function prepare(node: string, ...flags: string[]): Promise<TestAgent> {
+    const agent = await TestAgent.prepareOn('[::1]', cluster, '--node', node, ...flags);
+    onTestFailed(() => console.error(agent.output));
+    onTestFinished(async () => void (await agent.stop()));
+    return agent;
+  }
+
+  it.each([
+    ['found', []],
+    ['plain', ['--address=::1']],
+    ['bracketed', ['--address=[::1]']],
+  ])('joins with a %s address', async (node, flags) => {
+    const agent = await (await prepare(node, ...flags)).start();
+    expect((await agent.request(`GET catalog/node/${node}`)).json.Node).toMatchObject({
+      Address: '::1',
+      TaggedAddresses: { lan_ipv6: '::1', wan_ipv6: '::1' },
+    });
+    expect(agent.output).not.toMatch(/warn/i);
+  });
+
+  it('runs checks, and serves DNS', async () => {
+    const port = await freePort();
+    const target = createServer((_request, response) => response.end());
+    const echo = createSocket('udp6').on('message', (data, from) => echo.send(data, from.port, from.address));
+    await Promise.all([once(target.listen(port, '::1'), 'listening'), once(echo.bind(port, '::1'), 'listening')]);
+    onTestFinished(() => void target.close().closeAllConnections());
+    onTestFinished(() => void echo.close());
+    const agent = await (await prepare('web-1', '--address', '::1')).start();
+    const at = `[::1]:${port}`;
+    const Checks = [{ HTTP: `http://${at}/` }, { TCP: at }, { UDP: at }, { TCP: `localhost:${port}` }];
+    const service = { Name: 'web', Port: port, Checks: Checks.map((check) => ({ ...check, Interval: '1s' })) };
+    expect((await agent.request('PUT agent/service/register', service)).status).toBe(200);
+    await until('all checks pass', async () => (await agent.request('GET health/service/web?passing')).json.length > 0);
+    expect(await agent.resolver.resolve6('web.service.consul')).toEqual(['::1']);
+    expect(await agent.resolver.resolve6('web-1.node.consul')).toEqual(['::1']);
+    expect(await agent.resolver.resolveSrv('web.service.consul')).toMatchObject([{ name: 'web-1.node.dc1.consul' }]);
+    expect(await agent.resolver.resolvePtr(`1${'.0'.repeat(31)}.ip6.arpa`)).toEqual(['web.service.dc1.consul']);
+  });
+
+  it('tries the next member if an older one rejects its address', async () => {
+    const member = new URL(`http://${cluster.member('n1').client}`);
+    let joins = 0;
+    const front = createServer((incoming, response) => {
+      const { method, url: path, headers } = incoming;
+      if (path?.includes('/join') && ++joins === 1) response.writeHead(400).end('Invalid node address');
+      else
+        incoming.pipe(
+          request({ host: '::1', port: member.port, method, path, headers }, (reply) =>
+            reply.pipe(response.writeHead(reply.statusCode ?? 500, reply.headers)),
+          ).on('error', () => response.destroy()),
+        );
+    });
+    const port = await freePort();
+    await once(front.listen(port, '::1'), 'listening');
+    onTestFinished(() => void front.close().closeAllConnections());
+    const agent = await (await prepare('patient', '--endpoints', `[::1]:${port}`)).start();
+    expect(agent.output).toContain('the IPv6 address ::1 needs members of 0.11.0 or later');
+  });
+
+  it.each([
+    ['--address=::', 'that other hosts can connect to'],
+    ['--address=fe80::1%eth0', 'that other hosts can connect to'],
+    ['--endpoints=fd77::1:7101', 'in brackets, as in [fd77::1]:7101'],
+    ['--dns=fd77::1:8600', 'in brackets, as in [fd77::1]:8600'],
+  ])('rejects %s', async (flag, message) => {
+    const result = await (await prepare('rejected', flag)).boot().ended();
+    expect(result).toMatchObject({ code: 2, errors: expect.stringContaining(message) });
+  });
+
+  it.each(['0.0.0.0', '[::]'])('warns if DNS listens on %s', async (host) => {
+    const agent = await (await prepare('wildcard', '--dns', `${host}:${await freePort()}`)).start();
+    expect(agent.output).toMatch(/DNS listens on a wildcard address.*set --dns to the address that clients use/);
+  });
+
+  it('lets http.hosts allow the pages of an IPv6 address', async () => {
+    const statusFrom = async (origin: string) =>
+      (await fetch(`http://${cluster.member('n1').client}/v1/status/leader`, { headers: { origin } })).status;
+    expect([await statusFrom('http://[fd77::1]:8080'), await statusFrom('http://[fd77::2]:8080')]).toEqual([200, 403]);
+  });
+});
