@@ -750,6 +750,11 @@ export class StateMachine {
     return (znode && !(lease && lease.deadline < znode.deadline) ? znode : lease)?.deadline;
   }
 
+  /** The shortest TTL of a lease or an expiring znode, or Infinity if there is none. */
+  get shortestTtlMs(): number {
+    return Math.min(this.parts.leases.shortestTtlMs, this.parts.znodes.shortestTtlMs);
+  }
+
   status(): StateMachineStatus {
     const { leases, services } = this.parts;
     const next = this.nextDeadline;

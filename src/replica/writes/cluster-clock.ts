@@ -10,11 +10,18 @@ import { limits } from '../../base/limits.js';
 const stepsToDeadline = 3;
 /** Ensures that a deadline is reached, even by a leader that is always late. */
 const minStepMs = limits.minTtlMs / 4;
+/**
+ * Where leases keep expiring, one is always near its deadline, and the shortest steps would delay all others while
+ * commits are slow. A lease that is renewed on time has at least four of these steps left.
+ */
+const stepsPerShortestTtl = 6;
 
 interface AppliedState {
   readonly clock: ClusterTime;
   /** When the next lease expires. */
   readonly nextDeadline: ClusterTime | undefined;
+  /** Infinity if nothing has a TTL. */
+  readonly shortestTtlMs: number;
 }
 
 export class ClusterClock {
@@ -32,9 +39,10 @@ export class ClusterClock {
   }
 
   /** Returns how far the clock may advance before the next commit. */
-  stepMs({ clock, nextDeadline }: AppliedState): number {
+  stepMs({ clock, nextDeadline, shortestTtlMs }: AppliedState): number {
     const remainingMs = (nextDeadline ?? Number.POSITIVE_INFINITY) - clock;
-    return Math.min(this.maxStepMs, Math.max(minStepMs, Math.floor(remainingMs / stepsToDeadline)));
+    const stepMs = Math.max(minStepMs, shortestTtlMs / stepsPerShortestTtl, remainingMs / stepsToDeadline);
+    return Math.min(this.maxStepMs, Math.floor(stepMs));
   }
 
   /** Returns the next timestamp without advancing the clock. */

@@ -62,11 +62,14 @@ test('childless containers and TTL nodes expire by the cluster clock', async () 
   for (const path of ['/box', '/unused']) await client.must('createContainer', path, { mode: Mode.container });
   for (const path of ['/box/ttl', '/set']) await client.must('createTtl', path, { mode: Mode.ttl, ttlMs: 1_000 });
   expect(replica.machine.status().nextDeadline).toBe(replica.machine.clock + 1_000);
+  expect(replica.machine.shortestTtlMs).toBe(1_000);
   await client.must('create', '/box/ttl/child');
   replica.advance(999);
   await client.must('setData', '/set');
   expect(await after(999)).toBe('box,set,unused');
   expect(await after(EMPTY_CONTAINER_MS)).toBe('box,unused');
+  // Only the session and a TTL node with a child are left.
+  expect(replica.machine.shortestTtlMs).toBeGreaterThan(1_000);
   await client.must('delete', '/box/ttl/child');
   expect(await after(EMPTY_CONTAINER_MS - 1)).toBe('box,unused');
   expect(await after(1)).toBe('unused');

@@ -2,7 +2,8 @@ import { describe, expect, it } from 'vitest';
 import { clusterTime } from '../../../src/base/ids.js';
 import { ClusterClock } from '../../../src/replica/writes/cluster-clock.js';
 
-const at = (clock: number, nextDeadline?: number) => ({
+const at = (clock: number, nextDeadline?: number, shortestTtlMs = 1_000) => ({
+  shortestTtlMs,
   clock: clusterTime(clock),
   nextDeadline: nextDeadline === undefined ? undefined : clusterTime(nextDeadline),
 });
@@ -51,6 +52,16 @@ describe('ClusterClock', () => {
     const clock = new ClusterClock(5_000);
     clock.begin(clusterTime(0), 0);
     expect(clock.stamp(60_000, at(0, deadline))).toBe(step);
+  });
+
+  it.each([
+    [1_200, 250],
+    [10_000, 1_666],
+    [60_000, 5_000],
+  ])('near a deadline, a shortest TTL of %i ms allows a step of %i ms', (ttlMs, step) => {
+    const clock = new ClusterClock(5_000);
+    clock.begin(clusterTime(0), 0);
+    expect(clock.stamp(60_000, at(0, 100, ttlMs))).toBe(step);
   });
 
   it('never goes backward, even if the real clock does', () => {

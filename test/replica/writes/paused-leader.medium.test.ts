@@ -80,3 +80,23 @@ it.each([200, 900, 4_000])('a leader that runs only once in %i ms still expires 
   // Five steps of a third leave 660 ms, which three of the shortest cover.
   expect(cluster.now - startedAt).toBeLessThanOrEqual(5_000 + 8 * gapMs);
 });
+
+it('with slow commits, leases that keep expiring do not delay the expiry of another', async () => {
+  const [ttlMs, commitMs] = [10_000, 600];
+  const { leader, isAlive } = await start(1_000, ttlMs);
+  // Each of these expires a second after the previous one.
+  for (let at = 0; at < 10; at++) {
+    leader.submit({ kind: 'leaseGrant', id: `b${at}` as LeaseId, ttlMs });
+    await cluster.tick(900 / tickMs);
+  }
+  leader.submit({ kind: 'leaseKeepAlive', ids: [id] });
+  await cluster.settle();
+  const abandonedAt = cluster.now;
+  for (const member of cluster.members) member.stuckAt = (synced) => synced;
+  while (isAlive() && cluster.now - abandonedAt < 60_000) {
+    await cluster.tick(commitMs / tickMs);
+    for (const member of cluster.members) await member.finishWrite();
+  }
+  expect(cluster.now - abandonedAt).toBeGreaterThanOrEqual(ttlMs);
+  expect(cluster.now - abandonedAt).toBeLessThanOrEqual(ttlMs + 5 * commitMs);
+});

@@ -57,7 +57,7 @@ export const znodeSession: CommandType<'znodeSession', ZnodeSessionCommand> = {
     const isLogin = owner !== undefined && parts.level >= since.leaseOwners;
     if (isLogin) leases.update(lease, { owner });
     if (!known || !isLogin) leases.update(lease, { session: { epoch: epoch + 1, passwordHash } });
-    lease.ttlMs = ttlMs;
+    leases.setTtl(lease, ttlMs);
     leases.renew(lease, clock);
     return { kind: 'leaseGrant', id, ttlMs };
   },

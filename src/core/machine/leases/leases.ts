@@ -15,9 +15,10 @@ import { type LeasedKeys, onKeyLeased } from '../auth/leased-keys.js';
 import type { Journal } from '../kv/journal.js';
 import type { LeaseState, SessionState } from '../types.js';
 import { DeadlineHeap, type HasDeadline } from './deadlines.js';
+import { TtlCounts } from './ttl-counts.js';
 
 export interface Lease extends HasDeadline, LeasedKeys {
-  /** Constant, except for a ZooKeeper session. */
+  /** Constant, except for a ZooKeeper session (see LeaseTable.setTtl). */
   ttlMs: number;
   session?: SessionState;
   /** The id of the user who owns the ZooKeeper session or registration. */
@@ -49,6 +50,7 @@ const none: LeaseCount = { leases: 0, sessions: 0 };
 export class LeaseTable {
   private readonly leases = new Map<LeaseId, Lease>();
   private readonly deadlines = new DeadlineHeap<Lease>();
+  private readonly ttls = new TtlCounts();
   private readonly counts = new Map<Principal, LeaseCount>();
   /** The number of keys attached to any lease. */
   keys = 0;
@@ -106,6 +108,11 @@ export class LeaseTable {
     return this.deadlines.first;
   }
 
+  /** Infinity if there is no lease. */
+  get shortestTtlMs(): number {
+    return this.ttls.shortestMs;
+  }
+
   grant(
     id: LeaseId,
     ttlMs: number,
@@ -136,6 +143,13 @@ export class LeaseTable {
     if (!lease.ofMachine) lease.via = this.via();
     this.deadlines.moved(lease);
     this.record(lease);
+  }
+
+  /** Changes the TTL in memory only. The next renewal applies and stores it. */
+  setTtl(lease: Lease, ttlMs: number): void {
+    this.ttls.remove(lease.ttlMs);
+    lease.ttlMs = ttlMs;
+    this.ttls.add(ttlMs);
   }
 
   /** Moves a lease's deadline to a later time, without counting as a renewal. */
@@ -172,6 +186,7 @@ export class LeaseTable {
     this.leases.delete(lease.id);
     this.count(lease, -1);
     this.deadlines.remove(lease);
+    this.ttls.remove(lease.ttlMs);
     this.journal.write({ kind: 'lease', id: lease.id, lease: undefined });
   }
 
@@ -201,6 +216,7 @@ export class LeaseTable {
     this.leases.set(id, lease);
     this.count(lease, 1);
     this.deadlines.add(lease);
+    this.ttls.add(ttlMs);
     return lease;
   }
 

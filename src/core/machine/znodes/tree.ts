@@ -28,6 +28,7 @@ import type { KeyEntry } from '../kv/key-index.js';
 import type { KeySpace } from '../kv/key-space.js';
 import { EMPTY_VALUE } from '../kv/values.js';
 import { DeadlineHeap, type HasDeadline } from '../leases/deadlines.js';
+import { TtlCounts } from '../leases/ttl-counts.js';
 import { ChildIndex } from './children.js';
 import { derivedData } from './discovery/derived-data.js';
 import { IndexSize } from './index-size.js';
@@ -49,8 +50,9 @@ export class ZnodeTree {
   private readonly indexSize: IndexSize;
   private events: ZnodeEvent[] = [];
   /** Container and TTL znodes that have no children and will therefore expire. */
-  private readonly expiring = new Map<Key, HasDeadline<Key>>();
+  private readonly expiring = new Map<Key, HasDeadline<Key> & { readonly ttlMs: number }>();
   private readonly deadlines = new DeadlineHeap<HasDeadline<Key>>();
+  private readonly ttls = new TtlCounts();
 
   constructor(
     private readonly keys: KeySpace,
@@ -77,6 +79,11 @@ export class ZnodeTree {
     for (let path = parentOf(key); path !== ROOT && this.children.of(path).size === 0; path = parentOf(path))
       bytes += CHILD_BYTES + PARENT_BYTES + path.length;
     return bytes;
+  }
+
+  /** The shortest TTL of a znode that will expire, or Infinity. A container has none. */
+  get shortestTtlMs(): number {
+    return this.ttls.shortestMs;
   }
 
   /** The znode with the earliest deadline. */
@@ -316,11 +323,13 @@ export class ZnodeTree {
     if (before) {
       this.deadlines.remove(before);
       this.expiring.delete(path);
+      if (before.ttlMs > 0) this.ttls.remove(before.ttlMs);
     }
     if (!record?.deadline || this.children.of(path).size > 0) return;
-    const timed = { id: path, deadline: clusterTime(record.deadline), slot: 0 };
+    const timed = { id: path, deadline: clusterTime(record.deadline), slot: 0, ttlMs: record.ttlMs };
     this.expiring.set(path, timed);
     this.deadlines.add(timed);
+    if (timed.ttlMs > 0) this.ttls.add(timed.ttlMs);
   };
 }
 

@@ -1,6 +1,8 @@
 import { expect, test } from 'vitest';
 import { clusterTime, index, type MemberId, term } from '../../../../src/base/ids.js';
+import { since } from '../../../../src/base/levels.js';
 import { limits } from '../../../../src/base/limits.js';
+import { seededRandom } from '../../../../src/base/random.js';
 import { compact, del, grant, keepAlive, leaseId, put, range, revoke, txn } from '../builders.js';
 import { Driver } from '../driver.js';
 
@@ -13,6 +15,22 @@ test('creates a lease with a given ID', () => {
   });
   expect(driver.machine.lease(leaseId('ab'))).toEqual({ ttlMs: 5000, remainingMs: 5000, keys: [] });
   expect(driver.machine.status()).toMatchObject({ leases: 1, nextDeadline: 5100 });
+});
+
+test('the shortest TTL follows grants, revocations, expiries and the timeouts of sessions', () => {
+  const driver = new Driver();
+  driver.level = since.znodes;
+  const random = seededRandom(1);
+  const below = (bound: number) => Math.floor(random() * bound);
+  for (let step = 0; step < 400; step++) {
+    const [id, ttlMs] = [`a${below(8)}`, 1_000 * (1 + below(6))];
+    const epoch = driver.machine.sessionOf(leaseId(id))?.epoch ?? 0;
+    const session = { kind: 'znodeSession', id: leaseId(id), epoch, ttlMs, passwordHash: '' } as const;
+    driver.clock += below(600);
+    driver.run([grant(id, ttlMs), revoke(id), session][below(3)] ?? session);
+    const { machine } = driver;
+    expect(machine.shortestTtlMs).toBe(Math.min(...machine.leaseIds().map((each) => machine.lease(each)?.ttlMs ?? 0)));
+  }
 });
 
 test('rejects an existing ID (etcd: lease already exists)', () => {
