@@ -7,13 +7,11 @@ import { once } from 'node:events';
 import { mkdir, rm } from 'node:fs/promises';
 import { createServer, type Server, type Socket } from 'node:net';
 import { QuorateError } from '../base/errors.js';
-import { MEMBER } from '../base/ids.js';
 import { limits } from '../base/limits.js';
 import type { Log } from '../base/log.js';
 import { platform } from '../base/system/platform.js';
-import { asError } from '../core/machine/failure.js';
 import { checkAuthName } from '../core/model/validate.js';
-import type { OutcomeCallback } from '../replica/types.js';
+import { submitAsMember } from '../replica/writes/submit.js';
 import { newSigningKey } from '../server/auth/sessions.js';
 import type { Calls } from '../server/call/calls.js';
 import { readMessage, resetDirectory, withSocketPath } from './reset-socket.js';
@@ -106,12 +104,9 @@ export class ResetListener {
       '"quorate auth reset" was run on this host: giving the user a new password and the root role',
     );
     const change = { action: 'enable', signingKey: newSigningKey(), admin } as const;
-    const [error, outcome] = await new Promise<Parameters<OutcomeCallback>>((resolve) =>
-      replica.submit({ kind: 'changeAuth', change }, '', deadline, (...result) => resolve(result), undefined, MEMBER),
-    );
-    const rejection = outcome?.result.kind === 'error' ? asError(outcome.result) : undefined;
+    const { error, outcome } = await submitAsMember(replica, { kind: 'changeAuth', change }, { deadlineMs: deadline });
     const event = { action: 'auth reset', name: user };
-    audit.note({ via: 'local' }, event, error ? 'unknown' : (rejection?.reason ?? 'ok'), outcome?.revision);
-    if (error ?? rejection) throw error ?? rejection;
+    audit.note({ via: 'local' }, event, outcome ? (error?.reason ?? 'ok') : 'unknown', outcome?.revision);
+    if (error) throw error;
   }
 }

@@ -1,5 +1,3 @@
-/** Frees space in the background: compacts old revisions, trims the Raft log and has LevelDB rewrite its tables. */
-import { MEMBER } from '../base/ids.js';
 import type { Command } from '../core/machine/commands/all.js';
 import type { Applier } from './applier.js';
 import type { Consensus } from './consensus.js';
@@ -10,6 +8,7 @@ import { QuotaCompaction } from './quota-compaction.js';
 import { RetentionWindow } from './retention.js';
 import type { LogTrimmer } from './snapshots/trimmer.js';
 import { CommandQueue } from './writes/command-queue.js';
+import { submitAsMember } from './writes/submit.js';
 import type { WritePath } from './writes/write-path.js';
 
 interface Dependencies {
@@ -66,6 +65,6 @@ export class Compactor {
     if (early !== undefined && early > (upTo ?? 0))
       commands.push(...this.quotaCompaction.commands(machine, early, this.options.log));
     const deadlineMs = now + electionMsOf(this.options);
-    for (const command of commands) writes.submit(command, '', deadlineMs, () => {}, this.queue, MEMBER);
+    for (const command of commands) void submitAsMember(writes, command, { deadlineMs, queue: this.queue });
   }
 }

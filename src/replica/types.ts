@@ -209,7 +209,10 @@ export interface Replica {
    * Replicates a command. It fails with:
    * - NO_QUORUM once `deadlineMs` (performance.now() time) has passed;
    * - OVERLOADED, without effect, if the queue or the member is shedding load;
-   * - NO_SPACE, without effect, until memory or disk space is freed.
+   * - NO_SPACE, without effect, until memory or disk space is freed;
+   * - LEVEL_NOT_KNOWN, without effect, if the command is above the feature level that this member has applied.
+   *
+   * `done` gets each of these errors, possibly before this returns. A member's own commands use submitAsMember().
    * @param queue commands in one queue wait only for each other; by default they share a common queue
    * @param principal the caller; anonymous by default
    * @param fingerprint identifies the request that has the ID (see CommandRequest.fingerprint); 0 for none

@@ -48,6 +48,7 @@ import { StoredHistory } from '../../src/replica/watch/history.js';
 import { Hub } from '../../src/replica/watch/hub.js';
 import { Subscribers } from '../../src/replica/watch/subscribers.js';
 import type { CommandQueue } from '../../src/replica/writes/command-queue.js';
+import { levelRejection } from '../../src/replica/writes/level-gate.js';
 import { QuotaGate } from '../../src/replica/writes/quota-gate.js';
 import { rejectUnlessRetry } from '../../src/replica/writes/quota-rejection.js';
 import type { Snapshot } from '../../src/storage/store.js';
@@ -248,6 +249,11 @@ export class FakeReplica implements Replica {
     principal?: Principal,
     fingerprint = 0,
   ): RequestHandle {
+    const tooNew = levelRejection(command, this.level ?? this.machine.level);
+    if (tooNew) {
+      done(tooNew, undefined);
+      return { cancel() {} };
+    }
     this.queues.push(queue);
     const take = (): RequestHandle =>
       this.take({ command, requestId, principal, fingerprint: fingerprint || undefined }, deadlineMs, done);

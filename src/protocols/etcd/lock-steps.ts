@@ -1,18 +1,17 @@
-import { present } from '../../base/assert.js';
 import { Code, QuorateError } from '../../base/errors.js';
 import { type Key, keyOf, type LeaseId, NO_LEASE, type Revision, revision as revisionOf } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
 import { prefixEnd } from '../../base/ranges.js';
 import { restrictRange } from '../../core/machine/auth/key-permissions.js';
 import type { Command } from '../../core/machine/commands/all.js';
-import { asError } from '../../core/machine/failure.js';
 import { isReserved } from '../../core/machine/kv/reserved.js';
 import type { Compare, Operation, PutCommand, RangeQuery, Result, TxnResult } from '../../core/machine/types.js';
 import { need, type RequiredPermission } from '../../core/model/grant.js';
 import type { KeyVersion } from '../../core/model/key-version.js';
-import type { OutcomeCallback, RequestHandle } from '../../replica/types.js';
+import type { RequestHandle } from '../../replica/types.js';
 import type { KeyRange, Watcher } from '../../replica/watch/types.js';
 import type { Access } from '../../server/call/access.js';
+import { submitAsCaller } from '../../server/call/submit.js';
 import type { UnaryCall } from '../../server/call/unary-call.js';
 import type { ResponseHeaderIn } from '../../wire/proto/gen/etcd.js';
 import { etcdError, withCode } from './errors.js';
@@ -193,21 +192,13 @@ export class Steps implements RequestHandle {
   }
 
   /** @throws QuorateError if the state machine or the cluster rejects the command */
-  submit<Kind extends Command['kind']>(
+  async submit<Kind extends Command['kind']>(
     command: Command & { readonly kind: Kind },
     deadlineMs = this.call.waitUntil,
   ): Promise<Done<Extract<Result, { readonly kind: Kind }>>> {
-    return new Promise((resolve, reject) => {
-      const onOutcome: OutcomeCallback = (error, outcome) => {
-        if (error) reject(error);
-        else {
-          const { result, revision } = present(outcome, 'either an error or an outcome');
-          if (result.kind === 'error') reject(asError(result));
-          else resolve({ result: result as Extract<Result, { readonly kind: Kind }>, revision });
-        }
-      };
-      this.call.replicate(command, '', deadlineMs, onOutcome);
-    });
+    const { error, outcome } = await submitAsCaller(this.call, command, deadlineMs);
+    if (error) throw error;
+    return { result: outcome.result as Extract<Result, { readonly kind: Kind }>, revision: outcome.revision };
   }
 
   /**

@@ -3,9 +3,9 @@ import { QuorateError } from '../../base/errors.js';
 import { type LeaseId, MEMBER, type Principal } from '../../base/ids.js';
 import { since } from '../../base/levels.js';
 import { limits } from '../../base/limits.js';
-import { asError } from '../../core/machine/failure.js';
 import { PASSWORD_BYTES } from '../../foreign/zookeeper/records.js';
-import type { OutcomeCallback, Replica } from '../../replica/types.js';
+import type { Replica } from '../../replica/types.js';
+import { submitAsMember } from '../../replica/writes/submit.js';
 import type { KeepAliveBatcher } from '../../server/grpc/keep-alive.js';
 
 /**
@@ -163,28 +163,28 @@ export class Session {
     return createHash('sha256').update(this.password).digest('base64');
   }
 
-  private replicate(epoch: number, ttlMs: number, owner?: Principal): Promise<void> {
+  private async replicate(epoch: number, ttlMs: number, owner?: Principal): Promise<void> {
     const { id, passwordHash } = this;
     const requestedAt = performance.now();
-    return new Promise((resolve, reject) => {
-      const done: OutcomeCallback = (error, outcome) => {
-        const failure = outcome?.result.kind === 'error' ? asError(outcome.result) : error;
-        if (failure) return reject(failure);
+    const command = {
+      kind: 'znodeSession',
+      id,
+      epoch,
+      ttlMs,
+      passwordHash,
+      ...(owner !== undefined && { owner }),
+    } as const;
+    const { error } = await submitAsMember(this.replica, command, {
+      deadlineMs: requestedAt + limits.zookeeperWaitMs,
+      // The epoch must change together with the state, or isLost() could see a session that was taken over.
+      done: (submission) => {
+        if (submission.error) return;
         if (ttlMs > 0 && (epoch === 0 || owner === undefined)) this.epoch = epoch + 1;
         this.owner = owner;
         this.renewedAt = requestedAt;
-        resolve();
-      };
-      const command = {
-        kind: 'znodeSession',
-        id,
-        epoch,
-        ttlMs,
-        passwordHash,
-        ...(owner !== undefined && { owner }),
-      } as const;
-      this.replica.submit(command, '', requestedAt + limits.zookeeperWaitMs, done, undefined, MEMBER);
+      },
     });
+    if (error) throw error;
   }
 }
 

@@ -18,6 +18,7 @@ import type { ForwardMessage } from '../transport/transport.js';
 import type { OutcomeCallback, RequestHandle } from '../types.js';
 import type { CommandQueue, PendingWrite } from './command-queue.js';
 import type { Leadership } from './leadership.js';
+import { levelRejection } from './level-gate.js';
 import { PendingWrites } from './pending-writes.js';
 import { maxGrowthOf, type QuotaGate, type QuotaRejection } from './quota-gate.js';
 import { type RetryLookup, rejectUnlessRetry } from './quota-rejection.js';
@@ -90,14 +91,20 @@ export class WritePath {
     principal = ANONYMOUS,
     fingerprint = 0,
   ): RequestHandle {
-    this.deps.slowAccepts.onCommand(command);
     const machine = this.deps.machine();
     const { level } = machine;
+    const rejection = levelRejection(command, level);
+    if (rejection) {
+      this.deps.callbacks.attempt('a write', () => done(rejection, undefined));
+      return { cancel() {} };
+    }
+    this.deps.slowAccepts.onCommand(command);
     const named = level >= since.users ? principal : ANONYMOUS;
     const bytes = encodeCommand(command, requestId, named, level >= since.requestFingerprints ? fingerprint : 0);
     return this.enqueue(bytes, deadlineMs, done, queue, maxGrowthOf(machine, command.kind, bytes));
   }
 
+  /** Every feature level can apply a bulk command. */
   submitPacked(command: Uint8Array, deadlineMs: number, done: OutcomeCallback, queue?: CommandQueue): RequestHandle {
     return this.enqueue(command, deadlineMs, done, queue, maxGrowthOf(this.deps.machine(), 'bulk', command));
   }

@@ -1,15 +1,14 @@
 import { Serial } from '../../base/async/serial.js';
 import { mebibytes } from '../../base/bytes.js';
-import { MEMBER } from '../../base/ids.js';
 import { since } from '../../base/levels.js';
 import { limits } from '../../base/limits.js';
 import type { Log } from '../../base/log.js';
 import { syncDirectory } from '../../base/system/sync-directory.js';
 import { advancesHead } from '../../core/machine/commands/audit-heads.js';
-import { asError } from '../../core/machine/failure.js';
 import { type AuditHead, emptyHead } from '../../core/model/audit-head.js';
-import type { OutcomeCallback, Replica } from '../../replica/types.js';
+import type { Replica } from '../../replica/types.js';
 import { CommandQueue } from '../../replica/writes/command-queue.js';
+import { submitAsMember } from '../../replica/writes/submit.js';
 import { type AuditDirectory, isExcerpt } from './directory.js';
 import { writeExcerpt } from './excerpt.js';
 import type { LineBuffer } from './line-buffer.js';
@@ -139,7 +138,7 @@ export class Heads {
     const earlier = await this.earlierFiles();
     if (earlier.length === 0) return [];
     await new Promise<void>((resolve, reject) => {
-      replica.readBarrier(deadline(), (error) => (error ? reject(error) : resolve()));
+      replica.readBarrier(performance.now() + limits.defaultDeadlineMs, (error) => (error ? reject(error) : resolve()));
     });
     const recovered = await this.closeFiles(earlier);
     for (const { known, head } of recovered) {
@@ -173,24 +172,14 @@ export class Heads {
     return closed;
   }
 
-  private submit(heads: readonly AuditHead[], oldest: string): Promise<void> {
+  private async submit(heads: readonly AuditHead[], oldest: string): Promise<void> {
     const { replica } = this;
     const ofRemovedMembers = replica.machine.auth.auditHeads.all(
       ({ member }) => !replica.members.some(({ id }) => id === member),
     );
     const gone = [...new Set(ofRemovedMembers.map(({ member }) => member))];
     const command = { kind: 'auditHeads', member: replica.memberId, heads, oldest, gone } as const;
-    return new Promise((resolve, reject) => {
-      const done: OutcomeCallback = (error, outcome) => {
-        if (outcome?.result.kind === 'error') reject(asError(outcome.result));
-        else if (error) reject(error);
-        else resolve();
-      };
-      replica.submit(command, '', deadline(), done, this.queue, MEMBER);
-    });
+    const { error } = await submitAsMember(replica, command, { queue: this.queue });
+    if (error) throw error;
   }
-}
-
-function deadline(): number {
-  return performance.now() + limits.defaultDeadlineMs;
 }

@@ -7,13 +7,14 @@ import { anonymousCredential } from '../../base/auth/anonymous-credential.js';
 import { isJwt } from '../../base/auth/jwt.js';
 import { isTokenSecret, tokenHash } from '../../base/auth/token-secret.js';
 import { QuorateError } from '../../base/errors.js';
-import { ANONYMOUS, MEMBER, type Principal, UNKNOWN_CALLER } from '../../base/ids.js';
+import { ANONYMOUS, type Principal, UNKNOWN_CALLER } from '../../base/ids.js';
 import { since } from '../../base/levels.js';
 import { limits } from '../../base/limits.js';
 import { wallNow } from '../../base/wall-clock.js';
 import type { AuthView } from '../../core/machine/views.js';
 import { catchingUpError } from '../../replica/membership/recovery-watch.js';
 import type { Replica } from '../../replica/types.js';
+import { submitAsMember } from '../../replica/writes/submit.js';
 import { Jwts, type KnownIssuers } from './jwts.js';
 import type { Origin, VerifiedCredential } from './origin.js';
 import { PasswordHasher } from './password-hasher.js';
@@ -211,17 +212,12 @@ export class Authenticator {
   }
 
   /** Creates the session signing key. A cluster restored from a backup has none. */
-  private makeSigningKey(): Promise<string> {
+  private async makeSigningKey(): Promise<string> {
     const change = { action: 'setSigningKey', signingKey: newSigningKey() } as const;
-    return new Promise((resolve, reject) => {
-      const done = (error: QuorateError | undefined): void => {
-        const { signingKey } = this.auth;
-        if (signingKey !== undefined) resolve(signingKey);
-        else reject(error ?? new AssertionFailure('the signing key exists after it was set'));
-      };
-      const deadline = performance.now() + limits.defaultDeadlineMs;
-      this.replica.submit({ kind: 'changeAuth', change }, '', deadline, done, undefined, MEMBER);
-    });
+    const { error } = await submitAsMember(this.replica, { kind: 'changeAuth', change });
+    const { signingKey } = this.auth;
+    if (signingKey === undefined) throw error ?? new AssertionFailure('the signing key exists after it was set');
+    return signingKey;
   }
 }
 

@@ -3,13 +3,13 @@
  * quorum, or below its feature level, it stays in this member's memory and is retried until the session expires.
  */
 
-import { MEMBER } from '../../base/ids.js';
 import { since } from '../../base/levels.js';
 import { limits } from '../../base/limits.js';
 import { wallNow } from '../../base/wall-clock.js';
 import type { LoginSession } from '../../core/machine/auth/ended-sessions.js';
 import type { Replica } from '../../replica/types.js';
 import { CommandQueue } from '../../replica/writes/command-queue.js';
+import { submitAsMember } from '../../replica/writes/submit.js';
 
 export class Logouts {
   /** The logouts that this member has accepted and not yet applied, by session ID. */
@@ -57,20 +57,17 @@ export class Logouts {
     const [session] = this.pending.values();
     if (!session || this.replica.machine.level < since.logout) return;
     this.isWriting = true;
-    this.replica.submit(
-      { kind: 'changeAuth', change: { action: 'endSession', ...session } },
-      '',
-      performance.now() + limits.defaultDeadlineMs,
-      (_error, outcome) => {
+    const command = { kind: 'changeAuth', change: { action: 'endSession', ...session } } as const;
+    void submitAsMember(this.replica, command, {
+      queue: this.queue,
+      done: ({ error }) => {
         this.isWriting = false;
-        if (outcome?.result.kind !== 'ok') return;
+        if (error) return;
         this.pending.delete(session.id);
         for (const check of this.waiters) check();
         this.flush();
       },
-      this.queue,
-      MEMBER,
-    );
+    });
   }
 
   private isCommitted(session: LoginSession): boolean {

@@ -1,12 +1,8 @@
-/**
- * Announces the expiry of tokens that are in use. The announcement is replicated, so that it happens once, and every
- * member can report it until the token is revoked.
- */
-import { MEMBER } from '../../base/ids.js';
 import { since } from '../../base/levels.js';
 import { limits } from '../../base/limits.js';
 import type { Token } from '../../core/model/users.js';
 import type { Replica } from '../../replica/types.js';
+import { submitAsMember } from '../../replica/writes/submit.js';
 
 const dayMs = 86_400_000;
 
@@ -36,19 +32,15 @@ export class TokenExpiry {
 
   private announce(sha256: string): void {
     this.isWriting = true;
-    this.replica.submit(
-      { kind: 'changeAuth', change: { action: 'announceExpiry', sha256 } },
-      '',
-      performance.now() + limits.defaultDeadlineMs,
-      (_error, outcome) => {
+    const command = { kind: 'changeAuth', change: { action: 'announceExpiry', sha256 } } as const;
+    void submitAsMember(this.replica, command, {
+      done: ({ error }) => {
         this.isWriting = false;
-        if (outcome?.result.kind !== 'ok') return;
+        if (error) return;
         this.pending.delete(sha256);
         this.flush();
       },
-      undefined,
-      MEMBER,
-    );
+    });
   }
 }
 

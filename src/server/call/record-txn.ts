@@ -18,11 +18,9 @@ import {
 } from '../../base/ids.js';
 import { isObject, type JsonObject, objectBytes, parseObject } from '../../base/json/json-object.js';
 import { since } from '../../base/levels.js';
-import { limits } from '../../base/limits.js';
 import { prefixRange } from '../../base/ranges.js';
 import { levelOfCommand } from '../../core/machine/commands/all.js';
 import { maxRecordsAt } from '../../core/machine/commands/txn-validation.js';
-import { asError } from '../../core/machine/failure.js';
 import { currentVersion, rangeQuery } from '../../core/machine/kv/range-query.js';
 import { withNodeFault } from '../../core/machine/registry/reported-health.js';
 import type { StateMachine } from '../../core/machine/state-machine.js';
@@ -33,6 +31,7 @@ import { statusOverrideKey } from '../../core/model/registry-keys.js';
 import type { Replica } from '../../replica/types.js';
 import type { KeyRange } from '../../replica/watch/types.js';
 import type { CommandQueue } from '../../replica/writes/command-queue.js';
+import { submitAsMember } from '../../replica/writes/submit.js';
 import { isRedundant, resultOfWrite } from '../registry/instance-writes.js';
 import { leaseCommands, sendWithLeases } from '../registry/txn-fallback.js';
 import type { Call } from './call.js';
@@ -357,18 +356,14 @@ export function transactAsMember<T>(
   const send: Send = (txn, settled) =>
     sendWithLeases(leaseCommands(replica, queue, MEMBER), txn, (sent) => submit(sent, settled));
   const submit: Send = (txn, settled) => {
-    replica.submit(
-      txn,
-      '',
-      performance.now() + limits.defaultDeadlineMs,
-      (error, outcome) => {
-        const result = outcome?.result;
-        if (result?.kind !== 'txn') done(error ?? (result?.kind === 'error' && asError(result)), undefined);
-        else catching(() => settled(result.succeeded, outcome?.revision ?? replica.machine.revision));
-      },
+    void submitAsMember(replica, txn, {
       queue,
-      MEMBER,
-    );
+      done({ error, outcome }) {
+        if (outcome?.result.kind !== 'txn') return done(error, undefined);
+        const { succeeded } = outcome.result;
+        catching(() => settled(succeeded, outcome.revision));
+      },
+    });
   };
   const catching = (step: () => void): void => {
     try {

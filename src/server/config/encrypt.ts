@@ -2,13 +2,13 @@
 import { present } from '../../base/assert.js';
 import { QuorateError } from '../../base/errors.js';
 import type { SecretKeysCommand } from '../../core/machine/commands/secret-keys.js';
-import { asError } from '../../core/machine/failure.js';
 import type { StateMachine } from '../../core/machine/state-machine.js';
 import { type DocumentName, fullName } from '../../core/model/config-keys.js';
 import { need } from '../../core/model/grant.js';
 import type { ConfigChange } from '../../core/model/publication.js';
 import { isSecret, KEYED_HASH, looksEncrypted } from '../../core/model/secret.js';
 import type { Access } from '../call/access.js';
+import { submitAsCaller } from '../call/submit.js';
 import { type DataKey, newKey } from '../secrets/cipher.js';
 import type { RequestedChange } from './publish-request.js';
 
@@ -131,12 +131,7 @@ export async function dataKeyOf(call: Access, namespace: string): Promise<DataKe
   return call.keyring.dataKey(present(call.machine.secrets.newestDataKey(namespace), 'a data key was added'));
 }
 
-function addDataKey(call: Access, namespace: string): Promise<void> {
-  return new Promise((resolve, reject) => {
-    call.replicate(nextDataKey(call, namespace), '', call.waitUntil, (error, outcome) => {
-      if (!outcome) reject(error);
-      else if (outcome.result.kind === 'error') reject(asError(outcome.result));
-      else resolve();
-    });
-  });
+async function addDataKey(call: Access, namespace: string): Promise<void> {
+  const { error } = await submitAsCaller(call, nextDataKey(call, namespace));
+  if (error) throw error;
 }

@@ -2,13 +2,12 @@
 
 import { QuorateError } from '../../base/errors.js';
 import type { Boundary } from '../../base/faults.js';
-import { MEMBER } from '../../base/ids.js';
 import { since } from '../../base/levels.js';
-import { limits } from '../../base/limits.js';
 import type { Log } from '../../base/log.js';
 import { freezeError } from '../../core/machine/gate.js';
 import type { DocumentName } from '../../core/model/config-keys.js';
 import type { Replica } from '../../replica/types.js';
+import { submitAsMember } from '../../replica/writes/submit.js';
 import { actionsOf } from '../audit/actions.js';
 import type { Audit } from '../audit/audit.js';
 import { majorityTime, type QueryClocks } from './majority-time.js';
@@ -80,13 +79,12 @@ export class HistoryRetention {
     return {
       machine: () => replica.machine,
       isCancelled: () => replica.leadsSinceMs === undefined,
-      submit(command, done) {
-        const onOutcome: typeof done = (error, outcome) => {
-          if (outcome?.result.kind === 'configPublish')
-            for (const action of actionsOf(command)) audit.note({ via: 'member' }, action, 'ok', outcome.revision);
-          done(error, outcome);
-        };
-        replica.submit(command, '', performance.now() + limits.defaultDeadlineMs, onOutcome, undefined, MEMBER);
+      async submit(command) {
+        const submission = await submitAsMember(replica, command);
+        const { outcome } = submission;
+        if (outcome?.result.kind === 'configPublish')
+          for (const action of actionsOf(command)) audit.note({ via: 'member' }, action, 'ok', outcome.revision);
+        return submission;
       },
     };
   }

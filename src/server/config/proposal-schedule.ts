@@ -5,7 +5,6 @@
 
 import { QuorateError } from '../../base/errors.js';
 import type { Boundary } from '../../base/faults.js';
-import { MEMBER } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
 import type { Log } from '../../base/log.js';
 import type { ProposalMoveCommand } from '../../core/machine/commands/proposal-move.js';
@@ -16,6 +15,7 @@ import { displayText } from '../../core/model/messages/display.js';
 import type { Proposal } from '../../core/model/proposal.js';
 import type { Alarms } from '../../replica/monitor/alarms.js';
 import type { Replica } from '../../replica/types.js';
+import { submitAsMember } from '../../replica/writes/submit.js';
 import { actionsOf } from '../audit/actions.js';
 import type { Audit } from '../audit/audit.js';
 import { majorityTime, type QueryClocks } from './majority-time.js';
@@ -149,9 +149,7 @@ export class ProposalSchedule {
       this.postpone(id, error.message, error.reason === 'DOCUMENT_IN_USE' ? postponeMs : 0);
       return true;
     }
-    const outcome = await new Promise<Outcome | undefined>((resolve) => {
-      replica.submit(command, '', deadline, (_error, found) => resolve(found), undefined, MEMBER);
-    });
+    const { outcome } = await submitAsMember(replica, command, { deadlineMs: deadline });
     if (outcome) this.report(proposal, command, outcome);
     return outcome !== undefined;
   }

@@ -2,10 +2,9 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { limits } from '../../base/limits.js';
 import { type ConfigPurgeCommand, isDeleted } from '../../core/machine/commands/config-purge.js';
-import { asError } from '../../core/machine/failure.js';
 import type { StateMachine } from '../../core/machine/state-machine.js';
 import type { DocumentName } from '../../core/model/config-keys.js';
-import type { OutcomeCallback } from '../../replica/types.js';
+import type { Submission } from '../../replica/writes/submit.js';
 
 export interface PurgeRequest {
   selects(name: DocumentName): boolean;
@@ -18,7 +17,7 @@ export interface PurgeRequest {
 export interface PurgeHost {
   /** Call again after each `await`: installing a Raft snapshot replaces the state machine. */
   machine(): StateMachine;
-  submit(command: ConfigPurgeCommand, done: OutcomeCallback): void;
+  submit(command: ConfigPurgeCommand): Promise<Submission>;
   isCancelled(): boolean;
 }
 
@@ -96,13 +95,9 @@ function* inBatches(found: readonly Found[]): Generator<[namespace: string, Foun
 }
 
 /** Resolves to the number of versions removed from each document. */
-function submit(host: PurgeHost, namespace: string, batch: readonly Found[]): Promise<readonly number[]> {
+async function submit(host: PurgeHost, namespace: string, batch: readonly Found[]): Promise<readonly number[]> {
   const documents = batch.map(({ key, version }) => ({ key, version }));
-  return new Promise((resolve, reject) =>
-    host.submit({ kind: 'configPurge', namespace, documents }, (error, outcome) => {
-      if (!outcome) reject(error);
-      else if (outcome.result.kind === 'error') reject(asError(outcome.result));
-      else resolve(outcome.result.kind === 'configPublish' ? outcome.result.versions : []);
-    }),
-  );
+  const { error, outcome } = await host.submit({ kind: 'configPurge', namespace, documents });
+  if (error) throw error;
+  return outcome.result.kind === 'configPublish' ? outcome.result.versions : [];
 }

@@ -1,12 +1,13 @@
 /** A member's contact with issuers. It keeps their replicated keys up to date, and raises the `issuer` alarm. */
 import { within } from '../../base/async/timers.js';
 import type { Boundary } from '../../base/faults.js';
-import { MEMBER, type Principal } from '../../base/ids.js';
+import type { Principal } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
 import type { Issuer, PublicKey } from '../../core/model/issuer.js';
 import type { TargetRules } from '../../probes/target-policy.js';
 import type { Alarms } from '../../replica/monitor/alarms.js';
 import type { Replica } from '../../replica/types.js';
+import { submitAsMember } from '../../replica/writes/submit.js';
 import { IssuerError } from '../../validation/issuer-error.js';
 import { clientSecretOf } from '../secrets/client-secrets.js';
 import type { Keyring } from '../secrets/keyring.js';
@@ -165,13 +166,10 @@ export class Issuers {
   }
 
   /** Resolves to true if the keys are now stored, whichever member proposed them. */
-  private replicate(issuer: Issuer, keys: readonly PublicKey[]): Promise<boolean> {
+  private async replicate(issuer: Issuer, keys: readonly PublicKey[]): Promise<boolean> {
     const change = { action: 'setIssuerKeys', issuer: issuer.name, revision: issuer.revision, keys } as const;
-    const deadline = performance.now() + limits.defaultDeadlineMs;
-    return new Promise((resolve) => {
-      const done = (): void => resolve(this.hasKeys(issuer, keys));
-      this.options.replica.submit({ kind: 'changeAuth', change }, '', deadline, done, undefined, MEMBER);
-    });
+    await submitAsMember(this.options.replica, { kind: 'changeAuth', change });
+    return this.hasKeys(issuer, keys);
   }
 
   private raiseAlarm(issuers: readonly Issuer[]): void {

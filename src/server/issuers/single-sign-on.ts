@@ -1,16 +1,15 @@
 /** Logs people in through an issuer. Only a flow that a member has run yields a person; a JWT by itself never does. */
 
 import { QuorateError } from '../../base/errors.js';
-import { MEMBER } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
 import { wallNow } from '../../base/wall-clock.js';
 import { findSsoUser, type SsoLogin } from '../../core/machine/auth/sso-users.js';
-import { asError } from '../../core/machine/failure.js';
 import type { AuthView } from '../../core/machine/views.js';
 import { type Issuer, keysOf, sessionLifetimeOf } from '../../core/model/issuer.js';
 import type { User } from '../../core/model/users.js';
 import { shown } from '../../core/model/validate.js';
 import type { Replica } from '../../replica/types.js';
+import { submitAsMember } from '../../replica/writes/submit.js';
 import { IssuerError, loginRejected } from '../../validation/issuer-error.js';
 import type { Authenticator } from '../auth/authenticator.js';
 import { isSignedWith } from '../auth/jwts.js';
@@ -170,16 +169,12 @@ export class SingleSignOn {
   }
 
   /** A code can be redeemed only once, so no failure here may make the client retry at another member. */
-  private replicate(login: SsoLogin): Promise<void> {
-    return new Promise((resolve, reject) => {
-      const command = { kind: 'changeAuth', change: { action: 'syncSsoUser', ...login } } as const;
-      const done: Parameters<Replica['submit']>[3] = (error, outcome) => {
-        const failure = outcome?.result.kind === 'error' ? asError(outcome.result) : error;
-        if (failure) reject(loginRejected(`cannot store your user: ${failure.message}; start again`));
-        else resolve();
-      };
-      this.replica.submit(command, '', performance.now() + limits.etcdWaitMs, done, undefined, MEMBER);
+  private async replicate(login: SsoLogin): Promise<void> {
+    const command = { kind: 'changeAuth', change: { action: 'syncSsoUser', ...login } } as const;
+    const { error } = await submitAsMember(this.replica, command, {
+      deadlineMs: performance.now() + limits.etcdWaitMs,
     });
+    if (error) throw loginRejected(`cannot store your user: ${error.message}; start again`);
   }
 }
 

@@ -1,7 +1,6 @@
 /** Registers, renews, overrides and removes instances for every protocol but Consul's, which needs transactions. */
 import { QuorateError, type Reason } from '../../base/errors.js';
-import { type Key, type LeaseId, MEMBER, NO_LEASE } from '../../base/ids.js';
-import { limits } from '../../base/limits.js';
+import { type Key, type LeaseId, NO_LEASE } from '../../base/ids.js';
 import type { SingleCommand } from '../../core/machine/commands/all.js';
 import type { SetStatusCommand } from '../../core/machine/commands/set-status.js';
 import { asError } from '../../core/machine/failure.js';
@@ -12,8 +11,10 @@ import type { Result } from '../../core/machine/types.js';
 import { need } from '../../core/model/grant.js';
 import type { StatusName } from '../../core/model/instance-status.js';
 import { instanceKey, statusOverrideKey } from '../../core/model/registry-keys.js';
-import type { OutcomeCallback, Replica } from '../../replica/types.js';
+import type { Replica } from '../../replica/types.js';
+import { type Submission, submitAsMember } from '../../replica/writes/submit.js';
 import { type Call, staleRead } from '../call/call.js';
+import { submitAsCaller } from '../call/submit.js';
 import type { KeepAliveBatcher } from '../grpc/keep-alive.js';
 import { claimOf } from './lease-claim.js';
 
@@ -40,14 +41,10 @@ export const instanceCommands = {
   deregister: (name: InstanceName, lease: LeaseId) => ({ kind: 'deregister', ...targetOf(name), lease }) as const,
 };
 
-export type Submit = (command: SingleCommand, done: OutcomeCallback) => void;
+export type Submit = (command: SingleCommand) => Promise<Submission>;
 
 export function asCaller(call: Pick<Call<never>, 'replicate' | 'waitUntil'>): Submit {
-  return (command, done) => call.replicate(command, '', call.waitUntil, done);
-}
-
-export function asMember(replica: Replica, waitMs: number = limits.defaultDeadlineMs): Submit {
-  return (command, done) => replica.submit(command, '', performance.now() + waitMs, done, undefined, MEMBER);
+  return (command) => submitAsCaller(call, command);
 }
 
 /** Errors that mean the instance or its lease was concurrently removed or replaced. */
@@ -60,7 +57,7 @@ const raceReasons: readonly Reason[] = ['INSTANCE_NOT_FOUND', 'LEASE_NOT_FOUND',
 export class Registrar {
   constructor(
     private readonly replica: Replica,
-    private readonly submit = asMember(replica),
+    private readonly submit: Submit = (command) => submitAsMember(replica, command),
   ) {}
 
   /** Resolves to the instance's lease, or to the reason why the given lease can no longer register it. */
@@ -135,15 +132,10 @@ export class Registrar {
     return (await this.apply(command)).kind !== 'error';
   }
 
-  private apply(command: SingleCommand): Promise<Result> {
-    return new Promise((resolve, reject) => {
-      this.submit(command, (error, outcome) => {
-        const result = outcome?.result;
-        if (!result) reject(error);
-        else if (result.kind === 'error' && !raceReasons.includes(result.reason)) reject(asError(result));
-        else resolve(result);
-      });
-    });
+  private async apply(command: SingleCommand): Promise<Result> {
+    const { error, outcome } = await this.submit(command);
+    if (!outcome || (error && !raceReasons.includes(error.reason))) throw error;
+    return outcome.result;
   }
 }
 

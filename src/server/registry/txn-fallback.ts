@@ -2,7 +2,7 @@
  * Below feature level `registryTxn` a transaction cannot change leases, so separate commands do that before and after
  * it.
  */
-import { MEMBER, type Principal } from '../../base/ids.js';
+import type { Principal } from '../../base/ids.js';
 import { since } from '../../base/levels.js';
 import { limits } from '../../base/limits.js';
 import type { Command } from '../../core/machine/commands/all.js';
@@ -10,6 +10,7 @@ import type { StateMachine } from '../../core/machine/state-machine.js';
 import type { TxnCommand } from '../../core/machine/types.js';
 import type { Replica } from '../../replica/types.js';
 import type { CommandQueue } from '../../replica/writes/command-queue.js';
+import { submitAsMember } from '../../replica/writes/submit.js';
 
 export interface LeaseCommands {
   readonly machine: () => StateMachine;
@@ -25,8 +26,8 @@ export function leaseCommands(
   return {
     machine: () => replica.machine,
     submit(command, by, done = () => {}) {
-      const deadline = performance.now() + limits.defaultDeadlineMs;
-      replica.submit(command, '', deadline, done, queue, by === 'caller' ? caller : MEMBER);
+      if (by === 'member') void submitAsMember(replica, command, { queue, done });
+      else replica.submit(command, '', performance.now() + limits.defaultDeadlineMs, done, queue, caller);
     },
   };
 }

@@ -1,13 +1,12 @@
 /** Runs canary analysis on the leader: one round for each open release, every few seconds. */
 
 import type { Boundary } from '../../base/faults.js';
-import { MEMBER } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
 import type { ReleaseJudgeCommand } from '../../core/machine/commands/release-judge.js';
-import type { Outcome } from '../../core/machine/types.js';
 import { currentStep, type Release } from '../../core/model/releases/release.js';
 import type { Replica } from '../../replica/types.js';
 import { CommandQueue } from '../../replica/writes/command-queue.js';
+import { submitAsMember } from '../../replica/writes/submit.js';
 import type { ConsumerSource } from './consumer-list.js';
 import { memoryOf } from './measure.js';
 import type { MetricSource } from './metrics/prometheus.js';
@@ -115,10 +114,8 @@ export class CanaryAnalyzer {
   private async propose(before: Release, command: ReleaseJudgeCommand): Promise<void> {
     const { replica, clock } = this.options;
     if (replica.leadsSinceMs === undefined) return;
-    const deadline = clock.now() + this.times.analysisIntervalMs;
-    const outcome = await new Promise<Outcome | undefined>((resolve) => {
-      replica.submit(command, '', deadline, (_error, found) => resolve(found), this.queue, MEMBER);
-    });
+    const deadlineMs = clock.now() + this.times.analysisIntervalMs;
+    const { outcome } = await submitAsMember(replica, command, { deadlineMs, queue: this.queue });
     if (outcome?.result.kind !== 'configPublish') return;
     const release = replica.machine.releases.get(command.namespace, command.id);
     if (release?.movedAt === outcome.revision && release.movedAt > command.movedAt)

@@ -156,6 +156,8 @@ const levelOfVerb: Readonly<Record<VerbOf<'config'>, number>> = {
 
 function levelFor(change: AuthChange): number {
   if (change.action === 'rotateSigningKey') return since.sessionKeyRotation;
+  if (change.action === 'endSession') return since.logout;
+  if (change.action === 'announceExpiry') return since.tokenExpiry;
   if (change.action === 'setPerson') return since.proposals;
   if (change.action === 'setSaslPassword') return since.sasl;
   if (change.action === 'syncSsoUser') return since.ssoUsers;

@@ -44,8 +44,9 @@ export interface CommandType<K extends CommandKind, C> {
   toMessage(command: C): NonNullable<CommandIn[K]>;
   fromMessage(message: NonNullable<CommandOut[K]>): C;
   /**
-   * The feature level that every command of this kind needs. Call.execute waits for it, or rejects the request. It is no
-   * substitute for a check in `apply`, whose results at released levels must never change.
+   * The feature level that every command of this kind needs. The write path rejects the command below it, and
+   * Call.execute waits for it first. It is no substitute for a check in `apply`, whose results at released levels must
+   * never change.
    */
   readonly level: number;
   /** The feature level that a command's fields need. The higher of the two levels applies. */

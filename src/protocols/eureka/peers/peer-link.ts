@@ -9,8 +9,9 @@ import { QuorateError } from '../../../base/errors.js';
 import type { Boundary } from '../../../base/faults.js';
 import type { Key, Term } from '../../../base/ids.js';
 import { limits } from '../../../base/limits.js';
+import { submitAsMember } from '../../../replica/writes/submit.js';
 import { actionsOf } from '../../../server/audit/actions.js';
-import { asMember, type Submit } from '../../../server/registry/registrar.js';
+import type { Submit } from '../../../server/registry/registrar.js';
 import type { Context } from '../context.js';
 import { type Entry, keyOfName } from '../entry.js';
 import { EurekaWriter } from '../writer.js';
@@ -214,20 +215,19 @@ export class PeerLink {
    * Submits a command and audits it here, because changes taken from a peer's registry have no request that would be
    * audited.
    */
-  private readonly submit: Submit = (command, done) => {
+  private readonly submit: Submit = async (command) => {
     const { replica, audit } = this.context.calls;
-    asMember(replica, limits.eurekaWaitMs)(command, (error, outcome) => {
-      if (audit.isOn && outcome && outcome.result.kind !== 'error' && command.kind !== 'leaseKeepAlive') {
-        const actor = audit.actor({
-          via: 'member',
-          from: new URL(this.peer.url).hostname,
-          protocol: 'eureka',
-          call: 'eureka.peers',
-        });
-        for (const action of actionsOf(command)) audit.record(actor, action, 'ok', outcome.revision);
-      }
-      done(error, outcome);
-    });
+    const submission = await submitAsMember(replica, command, { deadlineMs: performance.now() + limits.eurekaWaitMs });
+    if (audit.isOn && !submission.error && command.kind !== 'leaseKeepAlive') {
+      const actor = audit.actor({
+        via: 'member',
+        from: new URL(this.peer.url).hostname,
+        protocol: 'eureka',
+        call: 'eureka.peers',
+      });
+      for (const action of actionsOf(command)) audit.record(actor, action, 'ok', submission.outcome.revision);
+    }
+    return submission;
   };
 }
 

@@ -1,10 +1,10 @@
 import type { ValueCopy } from '../../../base/documents/value-copy.js';
 import { since } from '../../../base/levels.js';
 import { isServed } from '../../../core/machine/commands/config-forget.js';
-import { asError } from '../../../core/machine/failure.js';
 import { need } from '../../../core/model/grant.js';
 import { checkConfigKey, checkNamespace, checkNotNegative } from '../../../core/model/validate.js';
 import { atLevel } from '../../../server/call/level.js';
+import { submitAsCaller } from '../../../server/call/submit.js';
 import type { UnaryCall } from '../../../server/call/unary-call.js';
 import { findCopies, type VersionName } from '../../../server/config/copies.js';
 import type { ForgetRequest, ForgetResponseIn } from '../../../wire/proto/gen/quorate.js';
@@ -45,14 +45,8 @@ async function redactUnused(call: ForgetCall, copies: readonly ValueCopy[]): Pro
     await Promise.all(unused.slice(at, at + commandsInFlight).map((copy) => redact(call, copy)));
 }
 
-function redact(call: ForgetCall, { namespace, key, version }: VersionName): Promise<void> {
-  return new Promise((resolve, reject) =>
-    call.replicate({ kind: 'configForget', namespace, key, version }, '', call.waitUntil, (error, outcome) => {
-      const result = outcome?.result;
-      if (!result) reject(error);
-      // A version that was pruned meanwhile is gone too.
-      else if (result.kind === 'error' && result.reason !== 'VERSION_NOT_FOUND') reject(asError(result));
-      else resolve();
-    }),
-  );
+async function redact(call: ForgetCall, { namespace, key, version }: VersionName): Promise<void> {
+  const { error } = await submitAsCaller(call, { kind: 'configForget', namespace, key, version });
+  // A version that was pruned meanwhile is gone too.
+  if (error && error.reason !== 'VERSION_NOT_FOUND') throw error;
 }

@@ -11,6 +11,7 @@ import {
 } from '../../../core/model/validate.js';
 import { headerOf } from '../../../server/call/header.js';
 import { atLevel } from '../../../server/call/level.js';
+import { submitAsCaller } from '../../../server/call/submit.js';
 import type { UnaryCall } from '../../../server/call/unary-call.js';
 import { type PurgeHost, purge } from '../../../server/config/purge.js';
 import type { PurgeRequest, PurgeResponseIn } from '../../../wire/proto/gen/quorate.js';
@@ -28,7 +29,7 @@ export function onPurge(request: PurgeRequest, call: UnaryCall<PurgeResponseIn>)
   const deletedByMs = olderThanMs > 0 ? wallNow() - olderThanMs : undefined;
   const host: PurgeHost = {
     machine: () => call.machine,
-    submit: (command, done) => call.replicate(command, '', call.waitUntil, done),
+    submit: (command) => submitAsCaller(call, command),
     isCancelled: () => call.over,
   };
   atLevel(call, levelOfKind('configPurge'), () =>

@@ -5,7 +5,6 @@
 
 import type { OwnerPath } from '../../../base/collections/fair-share.js';
 import type { Key, LeaseId, MemberId } from '../../../base/ids.js';
-import { MEMBER } from '../../../base/ids.js';
 import { since } from '../../../base/levels.js';
 import { limits } from '../../../base/limits.js';
 import type { Log } from '../../../base/log.js';
@@ -23,6 +22,7 @@ import { isThisHost } from '../../../probes/this-host.js';
 import type { Verdict } from '../../../probes/threshold-counter.js';
 import type { Replica } from '../../../replica/types.js';
 import { CommandQueue } from '../../../replica/writes/command-queue.js';
+import { submitAsMember } from '../../../replica/writes/submit.js';
 import { Health } from '../../../wire/proto/gen/quorate/v1/Health.js';
 import type { Instance } from '../../../wire/proto/gen/quorate.js';
 import { InstanceMirror } from '../mirror.js';
@@ -305,7 +305,8 @@ export class HealthChecks implements CheckCatalogListener {
   }
 
   private submit(command: SingleCommand, done: () => void): void {
-    this.options.replica.submit(command, '', performance.now() + limits.healthReportMs, done, this.queue, MEMBER);
+    const deadlineMs = performance.now() + limits.healthReportMs;
+    void submitAsMember(this.options.replica, command, { deadlineMs, queue: this.queue, done });
   }
 
   private warnUnable(subject: string, reason: string): void {
