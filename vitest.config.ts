@@ -2,9 +2,9 @@ import path from 'node:path';
 import { configDefaults, defineConfig, type TestUserConfig } from 'vitest/config';
 import { compiledModules } from './test/support/compiled-modules.js';
 import { SimulationsFirst } from './test/support/sequencer.js';
-import { setAsideExtraCertificates } from './tools/extra-certificates.mjs';
+import { setAsideDownloadVariables } from './tools/download-variables.mjs';
 
-setAsideExtraCertificates();
+setAsideDownloadVariables();
 
 // A file's suffix chooses how it runs (see docs/internals/testing.md).
 const all = 'test/**/*.test.ts';

@@ -7,7 +7,7 @@ import { once } from 'node:events';
 import { closeSync, mkdirSync, openSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { cpus } from 'node:os';
 import path from 'node:path';
-import { setAsideExtraCertificates } from '../tools/extra-certificates.mjs';
+import { setAsideDownloadVariables } from '../tools/download-variables.mjs';
 import { runInForeground } from '../tools/foreground.mjs';
 import { takeLock } from '../tools/lock.mjs';
 import { root } from '../tools/project.mjs';
@@ -21,6 +21,10 @@ const build = ['node', 'tools/build.mjs'];
 const check = ['npm', 'run', 'check'];
 /** The README's command. */
 const quickTests = ['npm', 'test', '--'];
+/** As on a corporate laptop, but nothing listens there. The quick tests download nothing. */
+const behindProxy = Object.fromEntries(
+  ['http_proxy', 'https_proxy', 'HTTP_PROXY', 'HTTPS_PROXY'].map((name) => [name, 'http://127.0.0.1:1']),
+);
 const mediumTests = ['npm', 'run', 'test:medium', '--'];
 const shortTests = ['npm', 'run', 'test:short', '--'];
 const runtimeTests = () => execFileSync('node', ['.ci/runtime-tests.mjs'], { encoding: 'utf8' }).trim().split('\n');
@@ -97,7 +101,7 @@ function tests(name, command, { env, ...options } = {}) {
 }
 
 async function quickThenMedium() {
-  await tests('quick', quickTests, { isLive: true });
+  await tests('quick', quickTests, { isLive: true, env: behindProxy });
   await tests('medium', mediumTests, { isLive: true });
 }
 
@@ -147,7 +151,7 @@ mkdirSync(reports, { recursive: true });
 const fileOf = (step, extension) => path.join(reports, `${step}.${extension}`);
 // The terminal interrupts the steps too.
 process.on('SIGINT', () => process.exit(130));
-setAsideExtraCertificates();
+setAsideDownloadVariables();
 process.env.QUORATE_REPEATS_FILE = fileOf('repeats', 'jsonl');
 
 // .ci/run has installed the dependencies.

@@ -46,6 +46,8 @@ export class Consumer {
     useClient(quorate);
     this.client = new compute('quorate:///compute?namespace=demo', credentials.createInsecure(), {
       'grpc.service_config': JSON.stringify(retries),
+      // Otherwise grpc-js sends the target to the proxy in `http_proxy`.
+      'grpc.enable_http_proxy': 0,
     });
   }
 

@@ -1,5 +1,11 @@
-/** Like `--import tsx`, for a script that runs servers: the process also gets SIGTERM when npm is killed. */
+/**
+ * Like `--import tsx`, for a script that runs servers: the process also ignores the caller's proxy, and gets SIGTERM when
+ * npm is killed.
+ */
 import 'tsx';
+import { setAsideDownloadVariables } from './download-variables.mjs';
+
+setAsideDownloadVariables();
 
 const { onNpmExit } = await import('../src/base/system/npm-exit.ts');
 const { releaseClosedTerminal } = await import('../src/base/system/hangup.ts');

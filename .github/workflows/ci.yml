@@ -31,6 +31,10 @@ jobs:
           cache: npm
       - run: npm ci
       - run: npm run test:short -- ${{ matrix.node == 22 && '--coverage' || '' }}
+        # The tests must ignore a developer's proxy. Nothing listens at this one.
+        env:
+          http_proxy: http://127.0.0.1:1
+          https_proxy: http://127.0.0.1:1
       - if: ${{ matrix.node == 22 }}
         uses: actions/upload-artifact@v7
         with:

@@ -39,8 +39,12 @@ export class Programs {
   }
 
   /** Resolves when the program exits successfully. */
-  async run(name: string, [command, ...args]: readonly [string, ...string[]]): Promise<void> {
-    const child = this.spawn(name, command, args, {});
+  async run(
+    name: string,
+    [command, ...args]: readonly [string, ...string[]],
+    environment: NodeJS.ProcessEnv = {},
+  ): Promise<void> {
+    const child = this.spawn(name, command, args, environment);
     child.stdout.resume();
     const [code] = await once(child, 'close');
     if (code !== 0) throw new Error(`${name} failed`);

@@ -1,13 +1,12 @@
 import { mkdirSync } from 'node:fs';
 import path from 'node:path';
-import { downloadVariables } from '../../tools/extra-certificates.mjs';
 import { runOrThrow } from './processes.js';
 
 const quiet = ['--ignore-scripts', '--no-audit', '--no-fund', '--loglevel=error'];
 
 /** Runs npm without lifecycle scripts and returns its output. */
 export function npm(args: readonly string[], cwd: string): Promise<string> {
-  return runOrThrow(['npm', ...args, ...quiet], { cwd, env: downloadVariables() });
+  return runOrThrow(['npm', ...args, ...quiet], { cwd });
 }
 
 /** Unpacks the tarball that `npm pack` wrote to `directory` as its `node_modules/quorate`. */

@@ -4,10 +4,13 @@ import { once } from 'node:events';
 import path from 'node:path';
 import { stripVTControlCharacters } from 'node:util';
 import { killOnExit } from '../../src/testing/cleanup.js';
+import { downloadVariables } from '../../tools/download-variables.mjs';
 
 /** The grace period before a process is killed. */
 const stopMs = 60_000;
 const runMs = 900_000;
+
+const packageManagers = new Set(['npm', 'go', 'mvn', 'pip', 'cargo']);
 
 const running = new Set<ChildProcess>();
 
@@ -59,9 +62,12 @@ export async function killAll(): Promise<void> {
   await Promise.all([...running].map((child) => stop(child, 'SIGKILL')));
 }
 
-/** Runs a command to completion, killing it after 15 minutes. */
+/** Runs a command to completion, killing it after 15 minutes. Only a package manager gets the caller's proxy. */
 export function run(command: readonly string[], { cwd, env, input = '' }: RunOptions = {}): Promise<Ran> {
-  const child = launch(command, { ...(cwd === undefined ? {} : { cwd }), env: { ...process.env, ...env } });
+  const [program = '', option, module = ''] = command;
+  const downloads = packageManagers.has(option === '-m' ? module : path.basename(program));
+  const variables = { ...process.env, ...(downloads && downloadVariables()), ...env };
+  const child = launch(command, { ...(cwd === undefined ? {} : { cwd }), env: variables });
   const output = collect(child.stdout);
   const errors = collect(child.stderr);
   child.stdin?.on('error', () => {});

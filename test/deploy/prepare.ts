@@ -4,6 +4,7 @@
  */
 import { copyFile, mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
+import { downloadVariables } from '../../tools/download-variables.mjs';
 import { canCreateHosts } from '../support/hosts.js';
 import { missingTool } from '../support/tool.js';
 import { Desk } from './desk.js';
@@ -37,6 +38,7 @@ async function copyNode(prefix: string): Promise<void> {
 async function makeImages(): Promise<void> {
   console.log(`building Debian images in ${cache}; the first run takes a few minutes`);
   const root = await mkdtemp(path.join(cache, 'root-'));
+  const downloading = { env: downloadVariables() };
   const keepAs = (image: string) =>
     succeed(
       [
@@ -53,14 +55,17 @@ async function makeImages(): Promise<void> {
   try {
     await succeed(['chmod', '755', root]);
     // Use a private mount namespace, so that no mount remains in the directory when it is removed.
-    await succeed(['unshare', '--mount', 'debootstrap', '--variant=minbase', '--include=libatomic1', 'bookworm', root]);
+    await succeed(
+      ['unshare', '--mount', 'debootstrap', '--variant=minbase', '--include=libatomic1', 'bookworm', root],
+      downloading,
+    );
     // In /usr/local/lib, Node's OpenSSL would replace the system's for sshd too.
     await copyNode(path.join(root, 'opt/node'));
     await writeFile(path.join(root, 'usr/local/bin/node'), nodeWrapper, { mode: 0o755 });
     // Without /proc, the loader cannot find the directory that the libraries' path is relative to.
     await succeed(['chroot', root, 'env', 'LD_ORIGIN_PATH=/opt/node/bin', '/usr/local/bin/node', '--version']);
     await keepAs(images.base);
-    await succeed(['chroot', root, 'sh', '-ec', becomeMachine]);
+    await succeed(['chroot', root, 'sh', '-ec', becomeMachine], downloading);
     await keepAs(images.machine);
   } finally {
     await rm(root, { recursive: true });

@@ -4,6 +4,7 @@ import path from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { inject } from 'vitest';
 import { present } from '../../src/base/assert.js';
+import { downloadVariables } from '../../tools/download-variables.mjs';
 import { type Ran, run } from '../compat/processes.js';
 import { Page } from '../docs/page.js';
 import type { npmVersions } from './setup.js';
@@ -45,6 +46,7 @@ export class User {
     mkdirSync(this.project);
     writeFileSync(path.join(this.project, 'package.json'), '{ "private": true, "type": "module" }');
     this.env = {
+      ...downloadVariables(),
       PATH: [path.join(work, `npm-${npmVersion}/node_modules/.bin`), process.env.PATH].join(path.delimiter),
       npm_config_prefix: this.prefix,
       npm_config_prefer_offline: 'true',

@@ -3,6 +3,7 @@ import { appendFileSync, cpSync, mkdirSync, mkdtempSync, readdirSync, writeFileS
 import path from 'node:path';
 import { afterAll, beforeAll, expect, inject, onTestFinished, test } from 'vitest';
 import { freePort } from '../../src/testing/index.js';
+import { downloadVariables } from '../../tools/download-variables.mjs';
 import { Greeter } from '../clients/greeter.js';
 import { lightJvm } from '../clients/languages.js';
 import { runOrThrow, stop } from '../compat/processes.js';
@@ -19,7 +20,12 @@ let cluster: InstalledCluster;
 function download() {
   const cwd = mkdtempSync(path.join(work, 'user-'));
   cpSync(release, cwd, { recursive: true });
-  const env = { npm_config_prefix: cwd, npm_config_prefer_offline: 'true', npm_config_audit: 'false' };
+  const env = {
+    ...downloadVariables(),
+    npm_config_prefix: cwd,
+    npm_config_prefer_offline: 'true',
+    npm_config_audit: 'false',
+  };
   return { cwd, type: (commands: string) => runOrThrow(['bash', '-ec', commands], { cwd, env }) };
 }
 

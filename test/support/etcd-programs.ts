@@ -2,6 +2,7 @@
 import { execFileSync, spawnSync } from 'node:child_process';
 import { homedir } from 'node:os';
 import path from 'node:path';
+import { downloadVariables } from '../../tools/download-variables.mjs';
 
 export function canBuildEtcd(): boolean {
   return Boolean(process.env.ETCD) || !spawnSync('go', ['version']).error;
@@ -29,6 +30,7 @@ function build(name: string): string {
   const program = path.join(process.env.XDG_CACHE_HOME ?? path.join(homedir(), '.cache'), 'quorate-etcd', name);
   execFileSync('go', ['build', '-buildvcs=false', '-o', program, `./${name}`], {
     cwd: new URL('../protocols/etcd/judge', import.meta.url),
+    env: { ...process.env, ...downloadVariables() },
     stdio: 'inherit',
   });
   return program;

@@ -2,6 +2,7 @@
 import type { ChildProcess } from 'node:child_process';
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
+import { downloadVariables } from '../../tools/download-variables.mjs';
 import { type Build, buildOnce, directoryOf } from './cached-build.js';
 import { Programs } from './programs.js';
 import { missingTool, runTool } from './tool.js';
@@ -53,7 +54,7 @@ async function runMaven(build: Build): Promise<void> {
   // The jars are in Maven's repository, which may have been deleted.
   if (existsSync(cached) && !jarsIn(cached).every(existsSync)) rmSync(cached, { recursive: true, force: true });
   await buildOnce(build, async (directory) => {
-    const environment = { MAVEN_OPTS: lightJvm.join(' '), ...process.env };
+    const environment = { MAVEN_OPTS: lightJvm.join(' '), ...process.env, ...downloadVariables() };
     const { code, output } = await runTool('mvn', ['-q', '-B', '-f', directory, ...build.settings], environment);
     if (code !== 0) throw new Error(output);
   });

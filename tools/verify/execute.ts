@@ -3,6 +3,7 @@ import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { closeSync, openSync, writeSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { downloadVariables } from '../download-variables.mjs';
 import type { Command } from '../tasks.mjs';
 
 export interface Execution {
@@ -21,7 +22,9 @@ export async function execute(command: Command, execution: Execution): Promise<s
   const [program = '', ...args] = command;
   const output = openSync(log, 'a');
   writeSync(output, `$ ${command.join(' ')}\n`);
-  const child = spawn(program, args, { cwd, stdio: ['ignore', output, output] });
+  // Prerequisites are downloaded. A task sets the variables aside again.
+  const env = { ...process.env, ...downloadVariables() };
+  const child = spawn(program, args, { cwd, env, stdio: ['ignore', output, output] });
   closeSync(output);
 
   let stopped: Promise<string> | undefined;

@@ -1,7 +1,10 @@
 /** Runs the `.verify.ts` files. A project is named after its directory by default, and a task selects it with `--project`. */
 import { defineConfig, type TestProjectInlineConfiguration } from 'vitest/config';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
+import { setAsideDownloadVariables } from '../download-variables.mjs';
 import { ownNetwork } from './own-network.js';
+
+setAsideDownloadVariables();
 
 type Options = NonNullable<TestProjectInlineConfiguration['test']>;
 

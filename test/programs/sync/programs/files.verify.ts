@@ -6,6 +6,7 @@ import { promisify } from 'node:util';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import type { ConfigClient } from '../../../../src/client/index.js';
 import { releasedCommand } from '../../../compat/built-release.js';
+import { runOrThrow } from '../../../compat/processes.js';
 import { TestCluster } from '../../../support/cluster.js';
 import { quorate, RunningCommand, start } from '../../../support/command.js';
 import { freePort } from '../../../support/ports.js';
@@ -22,7 +23,7 @@ beforeAll(async () => {
   cluster = await TestCluster.start({ members: 1 });
   config = cluster.client().config;
   released = await releasedCommand('0.3.0');
-  await run('go', ['build', '-o', at('viper'), '.'], { cwd: path.join(import.meta.dirname, 'viper') });
+  await runOrThrow(['go', 'build', '-o', at('viper'), '.'], { cwd: path.join(import.meta.dirname, 'viper') });
 });
 afterAll(() => cluster?.stop());
 

@@ -9,6 +9,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import path from 'node:path';
 import { parseArgs } from 'node:util';
+import { downloadVariables } from '../../../../tools/download-variables.mjs';
 import { ConsulAgent } from '../judge/agent.js';
 import { startQuorate } from '../quorate.js';
 import type { Server } from '../server.js';
@@ -28,7 +29,7 @@ try {
   const env = { ...process.env, CONSUL_HTTP_ADDR: address };
   const codes = [
     await run('npx', ['vitest', 'run', 'test/protocols/consul/clients'], path.join(home, '../../../..'), env),
-    await run('go', ['run', '.'], path.join(home, 'go'), env),
+    await run('go', ['run', '.'], path.join(home, 'go'), { ...env, ...downloadVariables() }),
   ];
   process.exitCode = codes.every((code) => code === 0) ? 0 : 1;
 } finally {

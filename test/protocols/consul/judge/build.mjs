@@ -11,6 +11,7 @@ import { spawnSync } from 'node:child_process';
 import { copyFileSync, existsSync, mkdirSync, readFileSync, renameSync } from 'node:fs';
 import { homedir } from 'node:os';
 import path from 'node:path';
+import { downloadVariables } from '../../../../tools/download-variables.mjs';
 
 const home = import.meta.dirname;
 const caches = process.env.XDG_CACHE_HOME ?? path.join(homedir(), '.cache');
@@ -34,6 +35,7 @@ function build() {
   const partial = `${program}.${process.pid}`;
   const { status, error } = spawnSync('go', ['build', ...flags, '-o', partial, '.'], {
     cwd: source,
+    env: { ...process.env, ...downloadVariables() },
     stdio: ['ignore', 'inherit', 'inherit'],
   });
   if (error) throw new Error('building Consul requires Go, which could not be started', { cause: error });

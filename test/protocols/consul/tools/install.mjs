@@ -9,6 +9,7 @@ import { cpSync, existsSync, mkdirSync, readFileSync, rmSync, symlinkSync, write
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { downloadVariables } from '../../../../tools/download-variables.mjs';
 
 export const folder = process.env.QUORATE_CONSUL_TOOLS || path.join(tmpdir(), 'quorate-consul-tools');
 const bin = path.join(folder, 'bin');
@@ -78,7 +79,11 @@ const programs = {
 /** Runs a command and returns its stdout. Its stderr is passed through. */
 function run(command, args, cwd, env = {}) {
   const stdio = ['ignore', 'pipe', 'inherit'];
-  const { error, status, stdout } = spawnSync(command, args, { cwd, stdio, env: { ...process.env, ...env } });
+  const { error, status, stdout } = spawnSync(command, args, {
+    cwd,
+    stdio,
+    env: { ...process.env, ...downloadVariables(), ...env },
+  });
   if (error) throw error;
   if (status !== 0) throw new Error(`${command} ${args.join(' ')}: exit code ${status}\n${stdout}`);
   return stdout.toString();

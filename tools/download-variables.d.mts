@@ -1,2 +1,2 @@
-export function setAsideExtraCertificates(env?: NodeJS.ProcessEnv): void;
+export function setAsideDownloadVariables(env?: NodeJS.ProcessEnv): void;
 export function downloadVariables(env?: NodeJS.ProcessEnv): Record<string, string>;
