@@ -26,6 +26,7 @@ const programs = [
   { name: 'namespaces', file: 'namespaces.mjs', since: '0.7.0' },
   { name: 'remains', file: 'remains.mjs', since: '0.8.0' },
   { name: 'signals', file: 'signals.mjs', since: '0.9.0' },
+  { name: 'callbacks', file: 'callbacks.mjs', since: '0.10.0' },
 ];
 
 /** The programs that have run with this version on both sides, where the release makes no difference. */

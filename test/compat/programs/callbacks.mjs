@@ -1,0 +1,82 @@
+// @ts-check
+// Uses what the client library of 0.10.0 added. It must type-check and run unchanged with every later version.
+//   node callbacks.mjs ENDPOINTS NAMESPACE     one line a step: "ok NAME" or "FAIL NAME: WHY"
+import assert from 'node:assert/strict';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { connect } from 'quorate';
+
+const [list = '', namespace = ''] = process.argv.slice(2);
+const quorate = connect({ endpoints: list.split(','), timeoutMs: 60_000 });
+const { config, registry } = quorate;
+const anything = /** @type {const} */ ({ '~standard': { version: 1, vendor: 'compat', validate: (/** @type {unknown} */ value) => ({ value }) } });
+
+/** @param {string} what @param {() => boolean} holds */
+async function until(what, holds) {
+  for (const end = Date.now() + 60_000; !holds(); await sleep(10)) assert.ok(Date.now() < end, `timed out until ${what}`);
+}
+
+/** @type {Record<string, () => Promise<void>>} */
+const steps = {
+  async awaitedCallback() {
+    let saved = 0;
+    const writer = quorate.bulk({
+      async onAcknowledged(sequence) {
+        await sleep(50);
+        saved = sequence;
+      },
+    });
+    await writer.publish(`${namespace}/awaited`, 'x');
+    await writer.end();
+    assert.equal(saved, 1);
+  },
+  async failedCallback() {
+    const failure = new Error('the checkpoint was not saved');
+    const writer = quorate.bulk({ onAcknowledged: () => Promise.reject(failure) });
+    await writer.publish(`${namespace}/failed`, 'x');
+    await assert.rejects(writer.end(), (error) => error === failure);
+  },
+  async overtakenListener() {
+    const name = `${namespace}/app`;
+    await config.put(name, 'first');
+    const binding = config.bind(namespace, { key: 'app' }, anything);
+    await binding.ready();
+    /** @type {unknown[]} */
+    const applied = [];
+    let isSlow = false;
+    binding.onChange(async (value) => {
+      isSlow ||= value === 'slow';
+      if (value === 'slow') await until('a later call has ended', () => applied.length > 0);
+      applied.push(value);
+    });
+    await config.put(name, 'slow');
+    await until('the slow call has started', () => isSlow);
+    await config.put(name, 'newest');
+    await until('the listener is called again', () => applied.length === 3);
+    assert.deepEqual(applied, ['newest', 'slow', 'newest']);
+    binding[Symbol.dispose]();
+  },
+  async zeroWeight() {
+    let hasWarned = false;
+    process.on('warning', (warning) => {
+      hasWarned ||= 'code' in warning && warning.code === 'QUORATE_USAGE';
+    });
+    const instance = { namespace, service: 'web', id: 'a', address: '127.0.0.1', port: 80, weight: 0 };
+    const registration = await registry.register(instance);
+    await until('the client warns', () => hasWarned);
+    assert.deepEqual((await registry.listInstances(namespace, 'web')).map(({ weight }) => weight), [100]);
+    await registration[Symbol.asyncDispose]();
+  },
+};
+
+let failed = 0;
+for (const [name, step] of Object.entries(steps)) {
+  try {
+    await step();
+    console.log(`ok ${name}`);
+  } catch (error) {
+    failed++;
+    console.log(`FAIL ${name}: ${String(error).replaceAll('\n', ' ')}`);
+  }
+}
+await quorate.close();
+console.log(`end ${failed}`);
