@@ -1,9 +1,10 @@
 /**
  * Records a log and the state that this version computes from it. Run it once, at the commit of each release that adds
- * a feature level. released.medium.test.ts replays the recordings with every later version.
+ * a feature level. The tests beside this file replay the recordings with every later version.
  *
  *   npx tsx test/replica/levels/record.ts LEVEL                  a log of random commands
  *   npx tsx test/replica/levels/record.ts LEVEL --script         the level's log in scripts.ts
+ *   npx tsx test/replica/levels/record.ts LEVEL --commands       the log of command-script.ts
  *   npx tsx test/replica/levels/record.ts LEVEL DATA_DIRECTORY   a stopped member's log after test/compat/scenario
  */
 import { writeFileSync } from 'node:fs';
@@ -21,7 +22,7 @@ import { Level } from '../../../src/wire/proto/gen/internal.js';
 import { membershipCodec } from '../../../src/wire/proto/membership.js';
 import { RandomCommands } from '../../core/machine/random-commands.js';
 import { fail, replay } from './replay.js';
-import { scriptedLog } from './scripts.js';
+import { commandsLog, scriptedLog } from './scripts.js';
 
 const level = Number(process.argv[2]);
 const source = process.argv[3];
@@ -72,13 +73,19 @@ async function* stored(directory: string): AsyncGenerator<Entry> {
   yield* log;
 }
 
-function* scripted(): Generator<Entry> {
-  log.push(...scriptedLog(level));
+function* scripted(entries: readonly Entry[]): Generator<Entry> {
+  log.push(...entries);
   yield* log;
 }
 
-const [suffix, recording] =
-  source === undefined ? ['', made()] : source === '--script' ? ['-script', scripted()] : ['-scenario', stored(source)];
+function chosen(): [suffix: string, recording: AsyncIterable<Entry> | Iterable<Entry>] {
+  if (source === undefined) return ['', made()];
+  if (source === '--script') return ['-script', scripted(scriptedLog(level))];
+  if (source === '--commands') return ['-commands', scripted(commandsLog(level))];
+  return ['-scenario', stored(source)];
+}
+
+const [suffix, recording] = chosen();
 const replayed = await replay(recording, (applying) => {
   machine = applying;
 });

@@ -37,12 +37,13 @@ import {
 import { WALL } from '../../core/machine/driver.js';
 import { begin, changes, decision, evidence, move, ReleaseDriver } from '../../core/machine/release-builders.js';
 import { basePath, curatorNode, setBasePaths } from '../../protocols/zookeeper/curator-nodes.js';
+import { everyCommand, keyPermissions, webhookReports } from './command-script.js';
 import { hashEvery } from './replay.js';
 
 const dayMs = 86_400_000;
 
 /** Applies exactly the entries that it records, because lease IDs are derived from the log index. */
-class Recorder extends ReleaseDriver {
+export class Recorder extends ReleaseDriver {
   readonly log: Entry[] = [];
 
   get wallMs(): number {
@@ -351,7 +352,9 @@ function bracketedAddresses(driver: Recorder): void {
 }
 
 /** A number sets the feature level. */
-const scripts: Readonly<Record<number, readonly (number | ((driver: Recorder) => void))[]>> = {
+type Script = readonly (number | ((driver: Recorder) => void))[];
+
+const scripts: Readonly<Record<number, Script>> = {
   21: [21, expiredTokens, lateRewrap, frozenRetry, evacuationFallback, stormRecovery],
   22: [
     // The rules that level 22 replaced.
@@ -368,8 +371,16 @@ const scripts: Readonly<Record<number, readonly (number | ((driver: Recorder) =>
 };
 
 export function scriptedLog(level: number): Entry[] {
+  return logOf(present(scripts[level], `level ${level} has scripts`));
+}
+
+export function commandsLog(level: number): Entry[] {
+  return logOf([level, webhookReports, keyPermissions, everyCommand]);
+}
+
+function logOf(script: Script): Entry[] {
   const driver = new Recorder();
-  for (const step of present(scripts[level], `level ${level} has scripts`))
+  for (const step of script)
     if (typeof step === 'number') driver.setLevel(step);
     else step(driver);
   // The last sample of the chain hash then covers every write.
