@@ -60,6 +60,7 @@ export class ClientPort implements Component {
       });
     });
     this.ports = [this.listener];
+    calls.retirement.servers.add(this.grpc).add(this.http);
   }
 
   add(port: ProtocolPort): void {

@@ -103,6 +103,8 @@ export const clusterLimits = {
   staleRedirectMs: 90_000,
   /** The longest that a cut-off member holds a poll, so that its client can try a fresher member. */
   stalePollMs: 2_000,
+  /** How long a member is cut off before it asks clients to reconnect, and how long it spares a new connection. */
+  retireAfterMs: 5_000,
   /** A read replica stops serving clients when it is this far behind the leader. */
   replicaLagMs: 5_000,
   /** Clients are rebalanced only if a member has at least this many more than another. */

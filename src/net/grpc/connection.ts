@@ -29,9 +29,10 @@ export const otherMethods = '*';
 
 /** Leaves IDs for 8 million calls, far more than a client can start before it sees the GOAWAY. */
 const retireAtStreamId = maxStreamId - 2 ** 24;
-const outOfStreamIds = 'the connection is running out of stream IDs';
+const healthCheckPath = '/grpc.health.v1.Health/Check';
 
 export class Connection extends Session implements StreamHost {
+  readonly acceptedAt = performance.now();
   readonly windowBytes: number;
   readonly messageBytes: number;
   /** The client's address, "host:port". */
@@ -45,7 +46,8 @@ export class Connection extends Session implements StreamHost {
   private readonly scheduler = new SendScheduler();
   /** The highest stream ID that the client has opened. */
   private lastStream = 0;
-  private retiring = false;
+  private hasOnlyHealthChecks = true;
+  private retirementReason: string | undefined;
   private draining = false;
   /** When the connection was last busy (one-second resolution), and the highest stream ID at that time. */
   private busyAt = 0;
@@ -64,6 +66,11 @@ export class Connection extends Session implements StreamHost {
     this.caller = `${socket.remoteAddress}:${socket.remotePort}`;
     this.isEncrypted = socket instanceof TLSSocket;
     this.memory = options.memoryOf?.(socket) ?? unlimitedMemory;
+  }
+
+  /** True if it has carried health checks and nothing else. */
+  get isProbe(): boolean {
+    return this.lastStream > 0 && this.hasOnlyHealthChecks;
   }
 
   /** Returns when the connection became idle (one-second resolution), or undefined while a call is in flight. */
@@ -91,17 +98,19 @@ export class Connection extends Session implements StreamHost {
   }
 
   /**
-   * Makes the client move to a new connection, which grpc-js does not do when its stream IDs run out. No call is refused:
-   * the first GOAWAY allows every stream, and the final one follows a round trip later (RFC 9113 §6.8).
+   * Makes the client start its next calls on a new connection. No call is refused: the first GOAWAY allows every stream,
+   * and the final one follows a round trip later (RFC 9113 §6.8).
    */
-  private retire(): void {
-    this.retiring = true;
-    this.output.goAway(maxStreamId, ErrorCode.NO_ERROR, outOfStreamIds);
+  retire(reason: string): void {
+    // A GOAWAY must not raise the stream ID of an earlier one.
+    if (this.retirementReason !== undefined || this.draining || this.closed) return;
+    this.retirementReason = reason;
+    this.output.goAway(maxStreamId, ErrorCode.NO_ERROR, reason);
     this.sendTimedPing();
   }
 
   protected override onTimedPing(): void {
-    if (this.retiring) this.drain(outOfStreamIds);
+    if (this.retirementReason !== undefined) this.drain(this.retirementReason);
   }
 
   private endWhenIdle(): void {
@@ -172,7 +181,8 @@ export class Connection extends Session implements StreamHost {
       return;
     }
     this.lastAccepted = id;
-    if (id >= retireAtStreamId && !this.retiring) this.retire();
+    // grpc-js does not reconnect by itself when its stream IDs run out.
+    if (id >= retireAtStreamId) this.retire('the connection is running out of stream IDs');
     if (!head) this.output.reset(id, ErrorCode.PROTOCOL_ERROR);
     else if (head.refusal !== undefined) this.reject(id, head.refusal, ended);
     else if (this.open.size >= this.options.streams) this.output.reset(id, ErrorCode.REFUSED_STREAM);
@@ -189,6 +199,7 @@ export class Connection extends Session implements StreamHost {
   }
 
   private begin(id: number, head: RequestHead, ended: boolean): void {
+    this.hasOnlyHealthChecks &&= head.path === healthCheckPath;
     const method = this.methods.get(head.path) ?? this.methods.get(otherMethods);
     const stream = new Stream(this, id, head, method, this.peerWindow);
     this.open.add(stream);

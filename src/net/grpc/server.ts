@@ -54,6 +54,11 @@ export class GrpcServer {
     for (const connection of this.connections) connection.drain();
   }
 
+  /** A health probe asks about this server, so it gains nothing by reconnecting. */
+  retirableConnections(): Connection[] {
+    return [...this.connections].filter(({ isProbe }) => !isProbe);
+  }
+
   /** Closes all connections immediately. */
   destroy(): void {
     clearInterval(this.timer);

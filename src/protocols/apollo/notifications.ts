@@ -82,7 +82,7 @@ function subscriptionsOf(text: string): Subscription[] {
 }
 
 class NotificationPoll extends LongPoll {
-  private readonly startedAt = performance.now();
+  private startedAt = performance.now();
   private readonly client: string;
   private readonly tag: number;
   /** The label and documents with which the client is listed as a consumer. */
@@ -110,6 +110,11 @@ class NotificationPoll extends LongPoll {
   protected unsubscribe(): void {
     this.stopFollowing?.();
     this.context.waiters.remove(this);
+  }
+
+  protected stopWaiting(): void {
+    this.startedAt = Number.NEGATIVE_INFINITY;
+    this.wake();
   }
 
   private readonly readFirst = (machine: StateMachine): void => {

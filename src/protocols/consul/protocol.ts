@@ -25,7 +25,10 @@ export function consulProtocol(
       const { http, calls, log } = host;
       const { address, connections: maxConnections = limits.consulConnections } = options;
       const own = address === undefined ? undefined : new DedicatedPort({ ...host, address, maxConnections });
-      if (own) host.addPort(own);
+      if (own) {
+        host.addPort(own);
+        calls.retirement.servers.add(own.side);
+      }
       const survey = new ClusterSurvey(calls.replica, clusterName);
       // The first agent that connects starts the resolver.
       const dns = newResolver();

@@ -1,3 +1,4 @@
+import type { Socket } from 'node:net';
 import { AssertionFailure } from '../../base/assert.js';
 import type { Claim, Steps } from '../../base/async/steps.js';
 import { type Reservation, smallBufferBytes } from '../../base/collections/buffer-budget.js';
@@ -41,6 +42,8 @@ export abstract class Call<Res> extends Access implements OpenCall, CloseListene
   onPermissionsChanged: (() => void) | undefined;
   /** Called once when the request ends. `isAbandoned` is true if the client disconnected before the response. */
   onEnd: ((isAbandoned: boolean) => void) | undefined;
+  /** Set while a long poll waits. Makes it respond as if its time were up. */
+  stopWaiting: (() => void) | undefined;
   callIndex = 0;
   private finished = false;
   private waiting: RequestHandle | undefined;
@@ -103,6 +106,11 @@ export abstract class Call<Res> extends Access implements OpenCall, CloseListene
     const denial = this.endsAtStop || this.waitsForOthers ? this.caller.denialOf() : undefined;
     if (denial) this.stop(denial);
     if (!this.finished) this.onPermissionsChanged?.();
+  }
+
+  /** An HTTP/1.1 client learns only from a response that it should reconnect. */
+  onRetiring(sockets: ReadonlySet<Socket>): void {
+    if (this.stopWaiting && !this.finished && sockets.has(this.transport.socket)) this.attempt(this.stopWaiting);
   }
 
   /**

@@ -26,6 +26,7 @@ import { Freshness } from './freshness.js';
 import { LongWork } from './long-work.js';
 import { OpenCalls } from './open-calls.js';
 import { ReadBudget } from './read-budget.js';
+import { Retirement } from './retirement.js';
 
 /** Interval between checks for expired tokens and for a lost quorum. */
 const tickMs = 500;
@@ -68,6 +69,7 @@ export class Calls {
   /** Reads served since startup. */
   reads = 0;
   readonly open = new OpenCalls();
+  readonly retirement = new Retirement(this);
   readonly queues = new CommandQueues();
   readonly longWork = new LongWork();
   readonly readBudget = new ReadBudget();
@@ -147,6 +149,7 @@ export class Calls {
     this.authorization.attempt('logouts', () => this.logouts.flush());
     this.authorization.attempt('anonymous callers', () => this.countAnonymous(before, now));
     this.requests.attempt('freshness', () => this.freshness.check());
+    this.requests.attempt('retirement', () => this.retirement.check(performance.now()));
     const busyOrigins = () => this.open.all().map(({ caller }) => caller.origin);
     this.requests.attempt('usage', () => this.meters.tick(this.replica.machine.auth, busyOrigins));
   }

@@ -1,8 +1,9 @@
 import type { QuorateError } from '../../base/errors.js';
 import type { Caller } from './caller.js';
+import type { RetiringCall } from './retirement.js';
 
 /** A request in flight or an open stream. */
-export interface OpenCall {
+export interface OpenCall extends RetiringCall {
   readonly caller: Pick<Caller, 'origin' | 'isAnonymous'> & Partial<Pick<Caller, 'noteTokenUse' | 'expiresAtMs'>>;
   readonly path: string;
   readonly endsAtStop: boolean;

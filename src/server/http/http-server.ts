@@ -2,11 +2,12 @@ import { createServer, type IncomingMessage, type Server, type ServerResponse } 
 import type { Socket } from 'node:net';
 import { limits } from '../../base/limits.js';
 import type { Slot } from '../../net/connections/connections.js';
-import { SerialConnection } from '../../net/connections/serial-connection.js';
+import type { RetirableConnection, RetirableServer } from '../../net/connections/retirable.js';
 import type { OriginCheck } from '../../net/http/origin-check.js';
 import { targetOf } from '../../net/http/target.js';
 import { type Calls, internalError } from '../call/calls.js';
 import { Cors, respondToPreflight, setCorsHeaders } from './cors.js';
+import { HttpConnection } from './http-connection.js';
 import { rejectMisdirectedGrpc } from './misdirected-grpc.js';
 import { RequestQueue } from './request-queue.js';
 import { sendText } from './responses.js';
@@ -30,13 +31,13 @@ const tcpKeepAliveMs = 30_000;
 /**
  * The HTTP/1.1 server of the client port, with its routes. It does not listen itself; the port passes it connections.
  */
-export class HttpServer {
+export class HttpServer implements RetirableServer {
   readonly cors = new Cors();
   private readonly server: Server;
   private readonly routes = new Routes<HttpHandler>();
   private readonly webSockets = new Map<string, WebSocketHandler>();
   private readonly unknown = new Map<string, (response: ServerResponse) => void>();
-  private readonly connections = new WeakMap<Socket, SerialConnection>();
+  private readonly connections = new Map<Socket, HttpConnection>();
   private readonly queues = new WeakMap<Socket, RequestQueue>();
   private closing = false;
   /** Loaders of routes that are not registered yet, by path prefix. */
@@ -86,12 +87,15 @@ export class HttpServer {
 
   /** Serves a connection, starting at its first unread byte. */
   accept(socket: Socket, slot: Slot): void {
-    this.connections.set(socket, new SerialConnection(slot, () => void socket.destroy()));
+    this.connections.set(socket, new HttpConnection(socket, slot));
     const queue = new RequestQueue(this.calls.budgets.calls.accountOf(socket), (request, response) =>
       this.attempt(response, () => this.onRequest(request, response)),
     );
     this.queues.set(socket, queue);
-    socket.once('close', () => queue.clear());
+    socket.once('close', () => {
+      queue.clear();
+      this.connections.delete(socket);
+    });
     // TCP keep-alive is the only way to detect that the client of an idle stream has vanished.
     socket.setKeepAlive(true, tcpKeepAliveMs);
     this.server.emit('connection', socket);
@@ -100,6 +104,10 @@ export class HttpServer {
     socket.on('resume', () => {
       if (socket.isPaused()) socket.emit('pause');
     });
+  }
+
+  retirableConnections(): Iterable<RetirableConnection> {
+    return this.connections.values();
   }
 
   /** Closes idle connections. The others close after their current response. */
@@ -126,8 +134,7 @@ export class HttpServer {
   private onRequest(request: IncomingMessage, response: ServerResponse): unknown {
     if (this.closing) response.setHeader('connection', 'close');
     const connection = this.connections.get(request.socket);
-    response.once('close', () => connection?.end());
-    if (connection?.begin() === false) {
+    if (connection?.beginResponse(response) === false) {
       response.setHeader('connection', 'close');
       sendText(response, 503, `${connection.slot.rejection()}\n`);
       return;

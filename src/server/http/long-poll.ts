@@ -4,7 +4,7 @@ import { type Call, staleRead } from '../call/call.js';
 import type { Waiter } from '../call/wake-queue.js';
 import type { HttpCall } from './http-call.js';
 
-type Waitable = Pick<Call<never>, 'over' | 'readAt' | 'endsAtStop' | 'wait'>;
+type Waitable = Pick<Call<never>, 'over' | 'readAt' | 'endsAtStop' | 'stopWaiting' | 'wait'>;
 
 /**
  * The loop of a long poll: read, then respond or wait, and read again when woken. A protocol supplies the read and the
@@ -21,6 +21,9 @@ export abstract class LongPoll<Request extends Waitable = HttpCall> implements W
   /** Ends the subscription, if there is one. */
   protected abstract unsubscribe(): void;
 
+  /** Responds as if the time were up. */
+  protected abstract stopWaiting(): void;
+
   /** Reads local state again. Do not call this while watch events are being dispatched. */
   wake(): void {
     this.cancel();
@@ -29,6 +32,7 @@ export abstract class LongPoll<Request extends Waitable = HttpCall> implements W
 
   cancel(): void {
     clearTimeout(this.timer);
+    this.call.stopWaiting = undefined;
     this.unsubscribe();
   }
 
@@ -36,6 +40,7 @@ export abstract class LongPoll<Request extends Waitable = HttpCall> implements W
   protected wait(timeoutMs?: number): void {
     if (timeoutMs !== undefined) this.timer = setTimeout(() => this.wake(), Math.max(0, timeoutMs));
     this.call.endsAtStop = true;
+    this.call.stopWaiting = () => this.stopWaiting();
     this.call.wait(this);
   }
 }

@@ -183,11 +183,14 @@ class BlockingQuery extends LongPoll implements Requester, QueryWaiter {
 
   /** The change would never come, so the client learns now how old its result is, or that it must ask another member. */
   private readonly onCutOff = (): void => {
-    if (!this.waitsInVain) return;
+    if (this.waitsInVain) this.stopWaiting();
+  };
+
+  protected stopWaiting(): void {
     this.cancel();
     this.end = 0;
     this.run();
-  };
+  }
 
   private onPermissionsChanged(): void {
     if (this.seen && this.permissions !== this.call.permissions) this.request.responses.watches.onChange(this.queryKey);

@@ -78,7 +78,7 @@ class ListenerPoll extends LongPoll {
     call.onPermissionsChanged = () => context.waiters.wake(this);
     call.endsAtStop = waitMs > 0;
     this.isDue = waitMs <= 0;
-    if (waitMs > 0) this.deadline = setTimeout(() => this.respond([]), waitMs);
+    if (waitMs > 0) this.deadline = setTimeout(() => this.stopWaiting(), waitMs);
     this.read();
   }
 
@@ -91,6 +91,10 @@ class ListenerPoll extends LongPoll {
 
   protected unsubscribe(): void {
     this.context.waiters.remove(this);
+  }
+
+  protected stopWaiting(): void {
+    this.respond([]);
   }
 
   protected read(): void {

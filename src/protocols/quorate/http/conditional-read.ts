@@ -61,7 +61,7 @@ function clientTagsOf(call: HttpCall): string[] {
  */
 export class ConditionalRead extends LongPoll {
   private readonly clientTags: readonly string[];
-  private readonly end: number;
+  private end: number;
   private watcher: Watcher | undefined;
 
   /**
@@ -96,6 +96,11 @@ export class ConditionalRead extends LongPoll {
   protected unsubscribe(): void {
     this.watcher?.cancel();
     this.watcher = undefined;
+  }
+
+  protected stopWaiting(): void {
+    this.end = 0;
+    this.wake();
   }
 
   private has(tag: string): boolean {
