@@ -111,7 +111,7 @@ export interface Tuning {
   /** The initial and maximum backoff (with full jitter) after every endpoint has been tried. */
   readonly backoffStartMs: number;
   readonly backoffCapMs: number;
-  /** The minimum delay before a view or binding retries after a rejection. */
+  /** The minimum delay before a view or binding retries after a rejection, or an address of another cluster is probed again. */
   readonly deniedMs: number;
   /** A watch fails over if it receives nothing, not even a progress message, for this long. */
   readonly watchQuietMs: number;

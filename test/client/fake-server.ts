@@ -32,6 +32,7 @@ export interface FakeCall<Res extends object> {
   readonly cancelled: boolean;
   /** The time until the caller's deadline, in milliseconds. */
   readonly timeLeftMs: number;
+  readonly authorization: string | undefined;
 }
 
 /** A server stream of a fake member. */
@@ -112,6 +113,7 @@ export class FakeMember {
               return call.cancelled;
             },
             timeLeftMs: Number(call.getDeadline()) - Date.now(),
+            authorization: call.metadata.get('authorization')[0]?.toString(),
           });
         },
         method.response.encode,

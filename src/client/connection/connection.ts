@@ -36,8 +36,9 @@ import { Failback } from './failback.js';
 import { opaque } from './opaque.js';
 import { Pacer } from './pacer.js';
 import { Rebalancer } from './rebalancer.js';
+import { Reconnector } from './reconnector.js';
 import { encodeRequest } from './request.js';
-import { Ring, type RpcResponse } from './ring.js';
+import { Ring, type RingHost, type RpcResponse } from './ring.js';
 import { Startup } from './startup.js';
 import { secureContext, tlsFromEnvironment } from './tls.js';
 import type { Cancellable, OpenTransport } from './transport.js';
@@ -74,6 +75,7 @@ export class Connection {
   readonly identity: Identity;
   readonly consumer: ConsumerIdentity;
   readonly rebalancer = opaque(new Rebalancer(this));
+  readonly reconnector: Reconnector;
   readonly startup = opaque(new Startup(this));
   /** Sends the acknowledgments that no drain waits for. */
   readonly pacer: Pacer;
@@ -122,16 +124,17 @@ export class Connection {
     // Fail fast on invalid TLS options.
     secureContext(tls);
     this.pacer = opaque(new Pacer(fullTuning.acknowledgeMs));
-    this.ring = new Ring(
-      addresses,
-      (address) => open(address, tls, fullTuning),
-      fullTuning,
-      log,
-      random,
-      () => this.refreshMembers(),
-      rebalances ? () => this.rebalancer.onExcess() : () => {},
-      () => this.failback.start(),
-    );
+    const host: RingHost = {
+      open: (address) => open(address, tls, fullTuning),
+      credentials: () => this.identity.metadata,
+      onMembershipChange: () => this.refreshMembers(),
+      onExcess: () => rebalances && this.rebalancer.onExcess(),
+      onFailover: () => this.failback.start(),
+      // A stream must not move while it handles a response.
+      onRebuilt: (configured) => queueMicrotask(() => this.rebalancer.moveTo(configured)),
+    };
+    this.ring = new Ring(addresses, host, fullTuning, log, random);
+    this.reconnector = opaque(new Reconnector(this.ring, host.credentials, (at) => this.rebalancer.onReconnected(at)));
     this.timeoutMs = milliseconds(options.timeoutMs ?? 10_000, 'timeoutMs');
     const cacheDir = options.cacheDir ?? (process.env.QUORATE_CACHE_DIR || undefined);
     this.cacheDir = cacheDir === undefined ? undefined : path.resolve(text(cacheDir, 'cacheDir'));
@@ -270,6 +273,7 @@ export class Connection {
     for (const closable of [...this.adopted]) closable.close();
     this.adopted.clear();
     this.rebalancer.close();
+    this.reconnector.close();
     this.failback.stop();
     this.waiting.abortAll(cancelled('the client was closed'));
     const finalRequests = this.ring.close();

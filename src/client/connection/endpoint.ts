@@ -1,13 +1,21 @@
 /** A member's address and a lazily opened channel to it. */
 
 import type { SentMetadata } from '../../net/grpc/call-headers.js';
+import type { ResponseHeader } from '../../wire/proto/gen/quorate.js';
 import type { Method } from '../../wire/proto/schema.js';
 import type { Transport } from './transport.js';
 
 export class Endpoint {
   /** True once a member has responded at this address. */
   hasResponded = false;
+  lastHeader: ResponseHeader | undefined;
+  /** The cluster that last responded here, even if only to a probe (known-cluster.ts). */
+  cluster: string | undefined;
+  /** True while a learned address is known to lead to another cluster. Failover then skips it. */
+  isForeign = false;
   private opened: Transport | undefined;
+  /** The transport that replace() has left, whose calls may still finish. */
+  private previous: Transport | undefined;
   /** The number of shutdown requests in flight, which close() waits for. */
   private finalRequests = 0;
   private onFinalRequestsDone: () => void = () => {};
@@ -16,12 +24,21 @@ export class Endpoint {
     readonly address: string,
     /** The endpoint's index in the ring. */
     public position: number,
-    private readonly open: (address: string) => Transport,
+    /** Opens a further transport to the address. */
+    readonly open: () => Transport,
   ) {}
 
   get transport(): Transport {
-    this.opened ??= this.open(this.address);
+    this.opened ??= this.open();
     return this.opened;
+  }
+
+  /** Sends new calls through another transport. */
+  replace(transport: Transport): void {
+    this.previous?.close();
+    this.previous = this.opened;
+    this.previous?.disconnect();
+    this.opened = transport;
   }
 
   /** Sends a shutdown request, such as a watch's last report, that close() waits for. The response is ignored. */
@@ -42,6 +59,8 @@ export class Endpoint {
   close(): Promise<void> | undefined {
     const { opened } = this;
     this.opened = undefined;
+    this.previous?.close();
+    this.previous = undefined;
     if (this.finalRequests === 0) {
       opened?.close();
       return undefined;

@@ -71,6 +71,9 @@ export const grpcJsTransport: OpenTransport = (address, tls, tuning) => {
     return slowLinkChannel.client;
   };
   return {
+    get connection() {
+      return channel.connection;
+    },
     unary: ({ path, response }, request, sent, deadline, done, isPinned) => {
       const lateAt = performance.now() + tuning.pingTimeoutMs;
       const options: ChannelCallOptions = { deadline, isPinned };
@@ -105,6 +108,10 @@ export const grpcJsTransport: OpenTransport = (address, tls, tuning) => {
       ),
     duplexStream: ({ path, request, response }, sent) =>
       opaque(channel.client.makeBidiStreamRequest(path, request.encode, response.decode, metadataOf(sent))),
+    disconnect: () => {
+      channel.disconnect();
+      slowLinkChannel?.disconnect();
+    },
     close: () => {
       isClosed = true;
       channel.close();

@@ -59,6 +59,14 @@ export class ProbedChannel {
     return redialer.client;
   }
 
+  get connection(): number | undefined {
+    return this.redialer.connection;
+  }
+
+  disconnect(): void {
+    if (this.redialer.isReady) this.redialer.replace();
+  }
+
   close(): void {
     this.isClosed = true;
     clearTimeout(this.timer);

@@ -15,6 +15,8 @@ import type { Endpoint } from './endpoint.js';
 /** A stream that can continue on another member without its consumer noticing. */
 export interface Movable {
   moveTo(endpoint: Endpoint): void;
+  /** Reopens the stream if it uses this endpoint. */
+  onReconnected(endpoint: Endpoint): void;
 }
 
 const rebalance = { method: clusterService.rebalance, convert: (response: RebalanceResponse) => response };
@@ -68,6 +70,11 @@ export class Rebalancer {
     if (!this.connection.ring.prefer(endpoint)) return false;
     for (const stream of [...this.streams]) stream.moveTo(endpoint);
     return true;
+  }
+
+  /** Moves the streams at an endpoint to its new connection. */
+  onReconnected(endpoint: Endpoint): void {
+    for (const stream of [...this.streams]) stream.onReconnected(endpoint);
   }
 
   close(): void {

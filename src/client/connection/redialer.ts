@@ -22,6 +22,8 @@ export class Redialer {
   private current: GuardedClient;
   private readonly dial: HedgedDial<GuardedClient>;
   private isClosed = false;
+  /** A client connects again after a GOAWAY, so it does not identify a connection. */
+  private connections = 0;
   private readonly backoff: ExponentialDelay;
   /** True from a failed attempt until the next connection. */
   private hasFailed = false;
@@ -55,6 +57,10 @@ export class Redialer {
 
   get isReady(): boolean {
     return this.state === connectivityState.READY;
+  }
+
+  get connection(): number | undefined {
+    return this.isReady ? this.connections : undefined;
   }
 
   /** Call this for each new call. It starts another attempt if one is due. */
@@ -132,6 +138,7 @@ export class Redialer {
   }
 
   private onConnected(connected: GuardedClient): void {
+    this.connections++;
     connected.guard.release();
     this.current = connected;
     this.dial.onReady(connected);

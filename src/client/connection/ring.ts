@@ -3,19 +3,39 @@
 import { lineageOf } from '../../base/lineage.js';
 import type { Log } from '../../base/log.js';
 import type { Random } from '../../base/random.js';
+import type { SentMetadata } from '../../net/grpc/call-headers.js';
 import type { ResponseHeader } from '../../wire/proto/gen/quorate.js';
 import type { CacheOrigin } from '../cache-label.js';
 import type { Tuning } from '../options.js';
+import { warn } from '../warnings.js';
 import { Backoff } from './backoff.js';
 import { Endpoint } from './endpoint.js';
+import { clusterOf, KnownCluster, otherClusterWarning, type Verdict } from './known-cluster.js';
 import type { Transport } from './transport.js';
+import { VerifiedTransport } from './verified-transport.js';
 
 /** The fields that all responses share. */
 export interface RpcResponse {
   readonly header?: ResponseHeader | null;
 }
 
+export interface RingHost {
+  open(address: string): Transport;
+  /** The client's current credentials. */
+  credentials(): SentMetadata;
+  /** Called when a response shows that the membership has changed. */
+  onMembershipChange(): void;
+  /** Called when a response shows that its member has more than its share of the clients. */
+  onExcess(): void;
+  /** Called when new calls have moved away from an endpoint that failed. */
+  onFailover(): void;
+  /** Called when a configured endpoint has shown that the learned one in use belongs to a previous cluster. */
+  onRebuilt(configured: Endpoint): void;
+}
+
 export class Ring {
+  /** The cluster that a learned address must lead to. */
+  cluster = new KnownCluster();
   /** When the client last gave up an endpoint that has never responded (failback.ts), by performance.now(). */
   failedBackAt = 0;
   private endpoints: Endpoint[];
@@ -29,22 +49,20 @@ export class Ring {
   /** The hash of the membership that the endpoints came from, or 0 before the first refresh. */
   private membersHash = 0;
   private lastHeader: ResponseHeader | undefined;
+  /** The addresses that the members advertise. */
+  private advertised: readonly string[] = [];
+  /** The addresses that have led to another cluster, and when each is due for another probe, by performance.now(). */
+  private readonly foreign = new Map<string, number>();
 
   /** @param addresses Must not be empty. */
   constructor(
     addresses: readonly string[],
-    private readonly open: (address: string) => Transport,
+    private readonly host: RingHost,
     readonly tuning: Tuning,
     readonly log: Log,
     readonly random: Random,
-    /** Called when a response shows that the membership has changed. */
-    private readonly onMembershipChange: () => void,
-    /** Called when a response shows that its member has more than its share of the clients. */
-    private readonly onExcess: () => void,
-    /** Called when new calls have moved away from an endpoint that failed. */
-    private readonly onFailover: () => void,
   ) {
-    this.endpoints = addresses.map((address, position) => new Endpoint(address, position, open));
+    this.endpoints = addresses.map((address, position) => new Endpoint(address, position, () => host.open(address)));
     this.configured = new Set(addresses);
     // Start at a random endpoint, so that clients spread across the members.
     const start = random() * addresses.length;
@@ -52,8 +70,9 @@ export class Ring {
     this.step = start % 1 > 0.5 ? -1 : 1;
   }
 
+  /** The number of endpoints that failover tries. */
   get size(): number {
-    return this.endpoints.length;
+    return this.endpoints.reduce((count, { isForeign }) => (isForeign ? count : count + 1), 0);
   }
 
   /** The endpoint that new calls and streams try first. */
@@ -63,7 +82,7 @@ export class Ring {
 
   /** The endpoints that have responded at some time. */
   get responsive(): Endpoint[] {
-    return this.endpoints.filter(({ hasResponded }) => hasResponded);
+    return this.endpoints.filter(({ hasResponded, isForeign }) => hasResponded && !isForeign);
   }
 
   /** Identifies the cluster in cache files. */
@@ -77,35 +96,38 @@ export class Ring {
   /** Returns true if every endpoint has failed, and no response has hinted at further members. */
   isExhaustedBy(failed: Pick<ReadonlySet<Endpoint>, 'has'>): boolean {
     const hash = this.lastHeader?.membersHash || this.membersHash;
-    return hash === this.membersHash && this.endpoints.every((endpoint) => failed.has(endpoint));
+    return hash === this.membersHash && this.endpoints.every((endpoint) => endpoint.isForeign || failed.has(endpoint));
   }
 
   /** Checks a response's header for a membership change and for a request to rebalance. */
   hear({ header }: RpcResponse, from: Endpoint): void {
     from.hasResponded = true;
+    if (header?.clusterId) this.noteCluster(header, from);
     if (header?.timelineId) this.lastHeader = header;
     const hash = header?.membersHash ?? 0;
-    if (hash !== 0 && hash !== this.membersHash) this.onMembershipChange();
-    if (header?.rebalance) this.onExcess();
+    if (hash !== 0 && hash !== this.membersHash) this.host.onMembershipChange();
+    if (header?.rebalance) this.host.onExcess();
   }
 
   /** Updates the endpoints from the membership, adding new members and retiring removed ones. */
   updateMembers(addresses: readonly string[], membersHash: number): void {
     if (addresses.length === 0) return;
     this.membersHash = membersHash;
+    this.advertised = addresses;
     const { preferred } = this;
     const kept = this.endpoints.filter(({ address }) => this.configured.has(address) || addresses.includes(address));
     this.retired.push(...this.endpoints.filter((endpoint) => !kept.includes(endpoint)));
     for (const address of addresses)
-      if (!kept.some((endpoint) => endpoint.address === address)) kept.push(new Endpoint(address, 0, this.open));
+      if (!kept.some((endpoint) => endpoint.address === address)) kept.push(this.learned(address));
     this.endpoints = kept;
     for (const [position, endpoint] of kept.entries()) endpoint.position = position;
     this.position = Math.max(0, kept.indexOf(preferred));
   }
 
-  /** Returns the next endpoint in the ring. */
+  /** Returns the next endpoint in the ring that may lead to the cluster. A configured one always may. */
   after(endpoint: Endpoint): Endpoint {
-    return this.at(endpoint.position + this.size + this.step);
+    const next = this.at(endpoint.position + this.endpoints.length + this.step);
+    return next.isForeign ? this.after(next) : next;
   }
 
   find(address: string): Endpoint | undefined {
@@ -114,6 +136,22 @@ export class Ring {
 
   isConfigured({ address }: Endpoint): boolean {
     return this.configured.has(address);
+  }
+
+  /** True if the address is no member's own, so that a new connection may reach another member. */
+  mayBeShared({ address }: Endpoint): boolean {
+    return this.configured.has(address) && !this.advertised.includes(address);
+  }
+
+  /** Probes the addresses that have led to another cluster again, in the background. Call it when a member has failed. */
+  recheckForeign(): void {
+    const now = performance.now();
+    for (const endpoint of this.endpoints) {
+      if (!endpoint.isForeign || now < (this.foreign.get(endpoint.address) ?? 0)) continue;
+      this.foreign.set(endpoint.address, now + this.tuning.deniedMs);
+      const { transport } = endpoint;
+      if (transport instanceof VerifiedTransport) transport.check(this.tuning.hedgeAfterMs);
+    }
   }
 
   /** Sends new calls to an endpoint. Returns false if it has been retired. */
@@ -125,17 +163,20 @@ export class Ring {
 
   /** Moves new calls away from an endpoint that failed or timed out. */
   leave(endpoint: Endpoint, reason: string): void {
-    if (endpoint.position !== this.position || this.size === 1) return;
+    this.recheckForeign();
+    if (endpoint.position !== this.position || this.after(endpoint) === endpoint) return;
     this.position = this.after(endpoint).position;
     this.log.info({ from: endpoint.address, to: this.preferred.address, why: reason }, 'failed over to another member');
-    this.onFailover();
+    this.host.onFailover();
   }
 
   /** Like leave(), and returns the endpoint on which a stream continues. */
   failOver(endpoint: Endpoint, reason: string): Endpoint {
     this.leave(endpoint, reason);
     const [next, { preferred }] = [this.after(endpoint), this];
-    return !next.hasResponded && preferred.hasResponded && preferred !== endpoint ? preferred : next;
+    return !next.hasResponded && preferred.hasResponded && !preferred.isForeign && preferred !== endpoint
+      ? preferred
+      : next;
   }
 
   backoff(): Backoff {
@@ -146,6 +187,45 @@ export class Ring {
   close(): Promise<unknown> | undefined {
     const finalRequests = [...this.endpoints, ...this.retired].flatMap((endpoint) => endpoint.close() ?? []);
     return finalRequests.length === 0 ? undefined : Promise.all(finalRequests);
+  }
+
+  private learned(address: string): Endpoint {
+    const open = () =>
+      new VerifiedTransport(this.host.open(address), {
+        cluster: this.cluster,
+        credentials: () => this.host.credentials(),
+        onVerdict: (verdict, shown) => this.onVerdict(endpoint, verdict, shown),
+      });
+    const endpoint = new Endpoint(address, 0, open);
+    return endpoint;
+  }
+
+  private onVerdict(endpoint: Endpoint, verdict: Verdict, shown: string): void {
+    const { address } = endpoint;
+    endpoint.cluster = shown;
+    endpoint.isForeign = verdict === 'other';
+    endpoint.hasResponded ||= verdict === 'same';
+    if (!endpoint.isForeign) return;
+    if (!this.foreign.has(address))
+      warn(this.log, { code: 'QUORATE_OTHER_CLUSTER', message: otherClusterWarning, fields: { address } });
+    this.foreign.set(address, performance.now() + this.tuning.deniedMs);
+    // The other cluster should not count this client as one of its own.
+    endpoint.transport.disconnect();
+  }
+
+  private noteCluster(header: ResponseHeader, from: Endpoint): void {
+    const { lastHeader } = from;
+    from.lastHeader = header;
+    const isAsBefore = lastHeader?.timelineId === header.timelineId && lastHeader.clusterId === header.clusterId;
+    if (isAsBefore && !lastHeader.staleMs) return;
+    from.cluster = clusterOf(header);
+    if (!this.isConfigured(from)) return;
+    this.cluster.note(from.address, from.cluster, header.staleMs > 0);
+    for (const endpoint of this.endpoints)
+      if (endpoint.isForeign && this.cluster.verdictOn(endpoint.cluster ?? '') === 'same') endpoint.isForeign = false;
+    const { preferred } = this;
+    if (!this.isConfigured(preferred) && preferred.cluster && this.cluster.verdictOn(preferred.cluster) === 'other')
+      this.host.onRebuilt(from);
   }
 
   private at(position: number): Endpoint {

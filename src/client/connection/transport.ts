@@ -30,6 +30,8 @@ export interface DuplexStream<Req, Res> extends ResponseStream<Res> {
 
 /** A transport connects only for a call, also after a failed attempt, and never retries. */
 export interface Transport {
+  /** A value that identifies the connection that a new call would use, or undefined if it would need a new one. */
+  readonly connection: unknown;
   /**
    * Sends a unary call with an already encoded request.
    * @param deadline Unix time in milliseconds.
@@ -52,6 +54,8 @@ export interface Transport {
     method: Method<Req, object, object, Res>,
     metadata: SentMetadata,
   ): DuplexStream<Req, Res>;
+  /** Makes the next call open a new connection. Calls that have been sent continue on theirs. */
+  disconnect(): void;
   close(): void;
 }
 

@@ -91,6 +91,10 @@ export class KeepAlives implements Closable, Movable {
     this.renewNow();
   }
 
+  onReconnected(endpoint: Endpoint): void {
+    if (endpoint === this.endpoint) this.renewNow();
+  }
+
   /** Renews all leases at once, on a new stream. */
   renewNow(): void {
     for (const lease of this.leases.values()) lease.dueAt = 0;

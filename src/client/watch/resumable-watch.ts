@@ -250,6 +250,10 @@ export class ResumableWatch<Req extends object, Res extends WatchResponse, Item,
     this.open();
   }
 
+  onReconnected(endpoint: Endpoint): void {
+    if (endpoint === this.endpoint) this.renew();
+  }
+
   moveTo(endpoint: Endpoint): void {
     const { stream, endpoint: from } = this;
     if (endpoint === from) return;
@@ -448,6 +452,7 @@ export class ResumableWatch<Req extends object, Res extends WatchResponse, Item,
   private onProgress(revision: number, leaderContactAgeMs: number, checksum: number | undefined): void {
     const { ring } = this.connection;
     const limit = ring.tuning.leaderContactLimitMs;
+    if (leaderContactAgeMs > limit) this.connection.reconnector.onCutOff(this.endpoint);
     if (leaderContactAgeMs > limit && ring.size > 1) {
       // If every member has lost the leader, stay on each for a while instead of cycling through them rapidly.
       if (this.staleFailovers < ring.size - 1 || performance.now() - this.openedAt > limit) {

@@ -44,6 +44,16 @@ export class Channel {
     return call;
   }
 
+  /** The connection for new calls, if it is established. */
+  get established(): object | undefined {
+    return this.connection;
+  }
+
+  /** Makes the next call open a new connection. The current one closes after its last call. */
+  disconnect(): void {
+    this.connection?.retire('the connection was replaced');
+  }
+
   /** Cancels all calls. */
   close(): void {
     this.waiting.clear();

@@ -57,7 +57,9 @@ export function onLogin({ user: name, password }: LoginRequest, call: UnaryCall<
 /** @param done `isPending` is true if only this member knows of the logout so far */
 export function logOut<Res>(call: Call<Res>, done: (isPending: boolean) => void): void {
   call.require();
-  whenIdentified(call, () => call.after(call.caller.logout(), (isCommitted) => done(!isCommitted)));
+  // Clients identify a member in this way, so even one without data must respond at once.
+  if (call.caller.credential === undefined) done(false);
+  else whenIdentified(call, () => call.after(call.caller.logout(), (isCommitted) => done(!isCommitted)));
 }
 
 /**

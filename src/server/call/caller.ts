@@ -234,7 +234,7 @@ export class Caller {
   }
 
   /** The credential that the request presents, if any. etcd's clients send it in the header `token`. */
-  private get credential(): string | undefined {
+  get credential(): string | undefined {
     const { token, headers } = this;
     return token ?? ((headers?.get('token')[0] ?? headers?.get('authorization')[0])?.toString() || undefined);
   }

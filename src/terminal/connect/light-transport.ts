@@ -47,12 +47,16 @@ export function openChannel(
 export const lightTransport: OpenTransport = (address, tls, tuning) => {
   const channel = openChannel(address, tls, tuning, limits.clientMessageBytes);
   return {
+    get connection() {
+      return channel.established;
+    },
     unary: (method, request, metadata, deadline, done) =>
       new MessageStream(channel, method, { metadata, timeoutMs: Math.max(1, deadline - Date.now()) })
         .send(request)
         .unaryResponse(done),
     serverStream: (method, request, metadata) => new MessageStream(channel, method, { metadata }).send(request),
     duplexStream: (method, metadata) => new MessageStream(channel, method, { metadata }),
+    disconnect: () => channel.disconnect(),
     close: () => channel.close(),
   };
 };

@@ -1,0 +1,54 @@
+/**
+ * Looks for a member with a quorum behind the address of one that is cut off. A load balancer sends new connections to ready
+ * members, but closes no old ones. The old connection stays until a new one has proved better: if no member is ready, it
+ * is the only way to stale data.
+ */
+
+import type { Endpoint } from './endpoint.js';
+import { identify } from './identify.js';
+import type { Ring, RingHost } from './ring.js';
+import type { Transport } from './transport.js';
+
+export class Reconnector {
+  private readonly candidates = new Map<Endpoint, Transport>();
+  /** When the last attempt at each endpoint started, by performance.now(). */
+  private readonly triedAt = new WeakMap<Endpoint, number>();
+
+  constructor(
+    private readonly ring: Ring,
+    private readonly credentials: RingHost['credentials'],
+    private readonly onReconnected: (endpoint: Endpoint) => void,
+  ) {}
+
+  /** Call this whenever a watch shows that its member has been cut off for longer than an election takes. */
+  onCutOff(endpoint: Endpoint): void {
+    const { ring, credentials } = this;
+    ring.recheckForeign();
+    const now = performance.now();
+    const isDue = now - (this.triedAt.get(endpoint) ?? Number.NEGATIVE_INFINITY) >= ring.tuning.deniedMs;
+    if (!isDue || !ring.mayBeShared(endpoint) || this.candidates.has(endpoint)) return;
+    this.triedAt.set(endpoint, now);
+    const candidate = endpoint.open();
+    this.candidates.set(endpoint, candidate);
+    const options = { credentials, deadline: Date.now() + ring.tuning.hedgeAfterMs };
+    identify(candidate, options, (_failure, header) => {
+      if (!this.candidates.delete(endpoint)) return;
+      // Members before 0.5.0 report no age, so another member is the best that a probe can find.
+      const isBetter =
+        header && !header.staleMs && (!header.memberId || header.memberId !== endpoint.lastHeader?.memberId);
+      if (!isBetter) {
+        candidate.close();
+        return;
+      }
+      endpoint.replace(candidate);
+      ring.log.info({ address: endpoint.address }, 'reached another member through a new connection');
+      this.onReconnected(endpoint);
+    });
+  }
+
+  close(): void {
+    const candidates = [...this.candidates.values()];
+    this.candidates.clear();
+    for (const candidate of candidates) candidate.close();
+  }
+}

@@ -1,0 +1,163 @@
+/**
+ * The transport to a learned address. Each new connection gets only an anonymous probe until it has shown the client's
+ * cluster, because another process may have taken the address since the last one.
+ */
+import { setLongTimeout } from '../../base/async/timers.js';
+import { localStatus, type SentMetadata } from '../../net/grpc/call-headers.js';
+import { CANCELLED, DEADLINE_EXCEEDED, UNAVAILABLE } from '../../net/grpc/status.js';
+import { clusterService } from '../../wire/proto/gen/quorate.js';
+import type { Method } from '../../wire/proto/schema.js';
+import { type CallFailure, failureOf } from '../errors.js';
+import { DeferredStream } from './deferred-stream.js';
+import { identify } from './identify.js';
+import { clusterOf, type KnownCluster, otherClusterText, type Verdict } from './known-cluster.js';
+import type { Cancellable, DuplexStream, ResponseStream, Transport } from './transport.js';
+
+export interface Verifier {
+  readonly cluster: KnownCluster;
+  credentials(): SentMetadata;
+  onVerdict(verdict: Verdict, shown: string): void;
+}
+
+/** @param isUnknown true if a member has responded that cannot tell its lineage */
+type Waiter = (failure: CallFailure | undefined, isUnknown: boolean) => void;
+
+interface Probe {
+  readonly waiters: Set<Waiter>;
+  readonly call: Cancellable;
+}
+
+export class VerifiedTransport implements Transport {
+  private shown: { readonly connection: unknown; readonly cluster: string } | undefined;
+  /** The probes in flight, for calls that are pinned and for those that are not. */
+  private readonly probes = new Map<boolean, Probe>();
+
+  constructor(
+    private readonly inner: Transport,
+    private readonly verifier: Verifier,
+  ) {}
+
+  get connection(): unknown {
+    return this.inner.connection;
+  }
+
+  unary<Res extends object>(
+    method: Method<object, object, object, Res>,
+    request: Buffer,
+    metadata: SentMetadata,
+    deadline: number,
+    done: (failure: CallFailure | null, response?: Res) => void,
+    isPinned = false,
+  ): Cancellable {
+    const send = () => this.inner.unary(method, request, metadata, deadline, done, isPinned);
+    if (this.isVerified) return send();
+    const giveUp = (failure: CallFailure): void => {
+      call = undefined;
+      timer?.cancel();
+      wait.cancel();
+      queueMicrotask(() => done(failure));
+    };
+    const wait = this.verify(isPinned, (failure, isUnknown) => {
+      timer?.cancel();
+      // Operators must be able to see a member that has lost its data.
+      if (failure && !(isUnknown && isPinned && method.path === clusterService.status.path)) giveUp(failure);
+      else call = send();
+    });
+    const timer = Number.isFinite(deadline)
+      ? setLongTimeout(() => giveUp(unsent(DEADLINE_EXCEEDED, 'no response')), deadline - Date.now())
+      : undefined;
+    let call: Cancellable | undefined = { cancel: () => giveUp(unsent(CANCELLED, 'the call was canceled')) };
+    return { cancel: () => call?.cancel() };
+  }
+
+  serverStream<Req extends object, Res extends object>(
+    method: Method<Req, object, object, Res>,
+    request: Req,
+    metadata: SentMetadata,
+  ): ResponseStream<Res> {
+    return this.stream(() => this.inner.serverStream(method, request, metadata));
+  }
+
+  duplexStream<Req extends object, Res extends object>(
+    method: Method<Req, object, object, Res>,
+    metadata: SentMetadata,
+  ): DuplexStream<Req, Res> {
+    return this.stream<Req, Res, DuplexStream<Req, Res>>(() => this.inner.duplexStream(method, metadata));
+  }
+
+  /** Probes the address without a call. */
+  check(timeoutMs: number): void {
+    const wait = this.verify(false, () => timer.cancel());
+    const timer = setLongTimeout(wait.cancel, timeoutMs).unref();
+  }
+
+  disconnect(): void {
+    this.inner.disconnect();
+  }
+
+  close(): void {
+    for (const { call } of [...this.probes.values()]) call.cancel();
+    this.inner.close();
+  }
+
+  private get isVerified(): boolean {
+    const { shown, verifier } = this;
+    if (verifier.cluster.isEmpty) return true;
+    if (shown?.connection === undefined || shown.connection !== this.inner.connection) return false;
+    return verifier.cluster.verdictOn(shown.cluster) === 'same';
+  }
+
+  private stream<Req, Res, Opened extends ResponseStream<Res>>(open: () => Opened): Opened | DeferredStream<Req, Res> {
+    if (this.isVerified) return open();
+    const stream = new DeferredStream<Req, Res>();
+    stream.waitFor(this.verify(false, (failure) => (failure ? stream.fail(failure) : stream.start(open()))));
+    return stream;
+  }
+
+  private verify(isPinned: boolean, waiter: Waiter): Cancellable {
+    const probe = this.probes.get(isPinned) ?? this.startProbe(isPinned);
+    probe.waiters.add(waiter);
+    return {
+      cancel: () => {
+        if (!probe.waiters.delete(waiter) || probe.waiters.size > 0 || this.probes.get(isPinned) !== probe) return;
+        this.probes.delete(isPinned);
+        probe.call.cancel();
+      },
+    };
+  }
+
+  private startProbe(isPinned: boolean): Probe {
+    const { inner, verifier } = this;
+    const waiters = new Set<Waiter>();
+    const finish: Waiter = (failure, isUnknown) => {
+      for (const waiter of waiters) waiter(failure, isUnknown);
+    };
+    const options = { credentials: () => verifier.credentials(), deadline: Number.POSITIVE_INFINITY, isPinned };
+    const call = identify(inner, options, (failure, header) => {
+      if (this.probes.get(isPinned)?.waiters !== waiters) return;
+      this.probes.delete(isPinned);
+      if (failure) {
+        const { code, details, metadata } = failure;
+        const { reason } = failureOf(failure, '').error;
+        const isUnknown = reason === 'MEMBER_STARTING' || reason === 'MEMBER_DIFFERS';
+        // Whatever an unverified server says, a call that is not pinned continues on another member.
+        finish(isPinned ? { code, details, metadata, isUnsent: true } : unsent(UNAVAILABLE, details), isUnknown);
+        return;
+      }
+      const cluster = header ? clusterOf(header) : '';
+      const verdict = verifier.cluster.verdictOn(cluster);
+      this.shown = { connection: inner.connection, cluster };
+      verifier.onVerdict(verdict, cluster);
+      if (verdict === 'same') finish(undefined, false);
+      else if (verdict === 'other') finish(unsent(UNAVAILABLE, otherClusterText), false);
+      else finish(unsent(UNAVAILABLE, "the member does not have the cluster's data"), true);
+    });
+    const probe = { waiters, call };
+    this.probes.set(isPinned, probe);
+    return probe;
+  }
+}
+
+function unsent(code: number, details: string): CallFailure {
+  return { ...localStatus(code, details), isUnsent: true };
+}
