@@ -51,8 +51,11 @@ const joinWaitMs = 10_000;
 export async function runAgent(options: AgentOptions, log: Log): Promise<void> {
   const { host, cluster, http, dns } = options;
   const cache = new ResponseCache(cacheFileOf(options), log);
-  const members = new Members(cluster.endpoints, cluster.tls, (lineage) => cache.setCluster(lineage));
   const credentials = new AgentCredentials(cluster, log);
+  const members = new Members(cluster.endpoints, cluster.tls, (lineage) => cache.setCluster(lineage), {
+    log,
+    credentials: () => credentials.headers(),
+  });
   let isReady = false;
   const onJoined = async ({ all }: Definitions): Promise<void> => {
     void apiServices.reconcile(true);

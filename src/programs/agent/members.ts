@@ -11,13 +11,16 @@ import http, {
 import https from 'node:https';
 import { isIP, type LookupFunction } from 'node:net';
 import { text as readText } from 'node:stream/consumers';
+import { finished } from 'node:stream/promises';
 import { lineageHeader } from '../../base/lineage.js';
 import { parseAddress } from '../../base/settings/address.js';
 import { errorMessage } from '../../base/thrown.js';
 import { Failback } from '../../client/connection/failback.js';
+import { otherClusterText } from '../../client/connection/known-cluster.js';
 import type { TlsOptions } from '../../client/connection/tls.js';
 import { lookupWithFallback } from '../../terminal/connect/lookup.js';
 import { agentHeaders, agentPaths } from '../../wire/agent.js';
+import { LearnedAddresses, type LearnedOptions } from './learned-addresses.js';
 import { Spares } from './spares.js';
 import { TlsPool } from './tls-pool.js';
 
@@ -35,7 +38,7 @@ export class MemberError extends Error {
   /** @param mayHaveArrived false if no connection was established, so that any request can be retried */
   constructor(
     member: string,
-    reason: string,
+    readonly reason: string,
     readonly mayHaveArrived: boolean,
   ) {
     super(`${member}: ${reason}`);
@@ -66,6 +69,10 @@ export function reasonIn({ headers }: Pick<IncomingMessage, 'headers'>): string 
   return String(headers[agentHeaders.reason] ?? '');
 }
 
+function lineageIn({ headers }: IncomingMessage): string | undefined {
+  return headers[lineageHeader]?.toString();
+}
+
 export class Members {
   /** The member that gets the next heartbeat or write. */
   current: string;
@@ -83,6 +90,7 @@ export class Members {
   private readonly heartbeatPool: Pool;
   /** The addresses that have responded at some time. */
   private responsive: readonly string[] = [];
+  private readonly learned: LearnedAddresses;
   private readonly failback = this.failbackOf('current');
   private readonly readerFailback = this.failbackOf('reader');
 
@@ -91,7 +99,9 @@ export class Members {
     private readonly tls: TlsOptions | undefined,
     /** Called with the cluster's lineage, before the response that names it is returned. */
     private readonly onLineage?: (lineage: string) => void,
+    learnedOptions: LearnedOptions = {},
   ) {
+    this.learned = new LearnedAddresses(tls, learnedOptions);
     this.addresses = [...new Set(endpoints)];
     // A random start spreads the agents over the members.
     this.current = endpoints[Math.floor(Math.random() * endpoints.length)] ?? '';
@@ -106,7 +116,7 @@ export class Members {
   }
 
   get count(): number {
-    return this.addresses.length;
+    return this.addresses.filter((address) => !this.learned.isForeign(address)).length;
   }
 
   /** True if all members have probably failed since the last response. */
@@ -117,6 +127,7 @@ export class Members {
   /** Adds the cluster's current members to the configured endpoints, so that the agent survives their replacement. */
   learn(addresses: readonly string[]): void {
     this.addresses = [...new Set([...this.endpoints, ...addresses.filter((address) => parseAddress(address))])];
+    if (this.addresses.some((address) => !this.endpoints.includes(address))) void this.learned.identifyCluster();
     this.responsive = this.responsive.filter((address) => this.addresses.includes(address));
     for (const address of this.lookups.keys()) if (!this.addresses.includes(address)) this.lookups.delete(address);
   }
@@ -125,6 +136,7 @@ export class Members {
   avoid(member: string): void {
     if (member !== this.current) return;
     this.current = this.after(member);
+    this.recheckForeign();
     this.failback.start();
   }
 
@@ -138,7 +150,7 @@ export class Members {
   private failbackOf(role: 'current' | 'reader'): Failback<string> {
     return new Failback({
       current: () => this[role],
-      responsive: () => this.responsive,
+      responsive: () => this.responsive.filter((address) => !this.learned.isForeign(address)),
       probe: (member, signal) =>
         this.exchange(member, leaderQuery, connectMs, signal).then(
           ({ status, body }) => status === 200 && !body.toString().startsWith('""'),
@@ -152,8 +164,16 @@ export class Members {
     });
   }
 
+  /** Skips the addresses of another cluster, which a configured one never is. */
   private after(member: string): string {
-    return this.addresses[(this.addresses.indexOf(member) + 1) % this.addresses.length] ?? member;
+    const next = this.addresses[(this.addresses.indexOf(member) + 1) % this.addresses.length] ?? member;
+    return this.learned.isForeign(next) ? this.after(next) : next;
+  }
+
+  private recheckForeign(): void {
+    for (const address of this.addresses)
+      if (this.learned.takeRecheck(address))
+        this.verify(address, this.pool, AbortSignal.timeout(connectMs)).catch(() => {});
   }
 
   /**
@@ -172,8 +192,57 @@ export class Members {
    * Sends a request and resolves when the response's headers have arrived.
    * @throws MemberError
    */
-  send(member: string, { method, path, headers, body, signal }: MemberRequest): Promise<IncomingMessage> {
-    const { agent, spares } = path.startsWith(`/v1/${agentPaths.heartbeat}`) ? this.heartbeatPool : this.pool;
+  async send(member: string, request: MemberRequest): Promise<IncomingMessage> {
+    const isHeartbeat = request.path.startsWith(`/v1/${agentPaths.heartbeat}`);
+    const pool = isHeartbeat ? this.heartbeatPool : this.pool;
+    const isConfigured = this.endpoints.includes(member);
+    if (!isConfigured && !this.learned.isVerified(member)) await this.verify(member, pool, request.signal);
+    const response = await this.transmit(member, pool, request);
+    this.failures = 0;
+    this.noteResponsive(member);
+    const lineage = lineageIn(response);
+    const isJoin = request.path.startsWith(`/v1/${agentPaths.join}`);
+    if (!isConfigured) this.learned.onSocket(member, response.socket);
+    else if (lineage) this.learned.onConfigured(member, lineage, !isHeartbeat);
+    else if ((isHeartbeat || isJoin) && response.statusCode === 200) this.learned.onMissingLineage(member, isJoin);
+    if (lineage) this.onLineage?.(lineage);
+    if (!unavailable.has(reasonIn(response))) return response;
+    response.resume();
+    this.avoid(member);
+    this.avoidReader(member);
+    throw new MemberError(member, 'the member is not serving requests', true);
+  }
+
+  /**
+   * Sends an anonymous probe to a learned address, on the connection that the next request will use.
+   * @throws MemberError unless the address leads to the agent's cluster
+   */
+  private async verify(member: string, pool: Pool, signal: AbortSignal): Promise<void> {
+    const response = await this.transmit(member, pool, { ...leaderQuery, signal }).catch((error: MemberError) => {
+      // Only a configured endpoint's rejection says something about the agent's certificate.
+      throw new MemberError(member, error.reason, false);
+    });
+    const { socket } = response;
+    await finished(response.resume()).catch(() => {});
+    const verdict = await this.learned.judge(member, socket, lineageIn(response));
+    if (verdict === 'same') return this.noteResponsive(member);
+    this.onUnreachable(member);
+    throw new MemberError(
+      member,
+      verdict === 'other' ? otherClusterText : 'the member has not shown its cluster',
+      false,
+    );
+  }
+
+  private noteResponsive(member: string): void {
+    if (!this.responsive.includes(member)) this.responsive = [...this.responsive, member];
+  }
+
+  private transmit(
+    member: string,
+    { agent, spares }: Pool,
+    { method, path, headers, body, signal }: MemberRequest,
+  ): Promise<IncomingMessage> {
     return new Promise((resolve, reject) => {
       let isConnected = false;
       const request = this.open(member, {
@@ -205,15 +274,7 @@ export class Members {
           const onText = (text: string) => reject(new ConnectionRejected(member, text.trim().slice(0, 500)));
           return void readText(response).catch(errorMessage).then(onText);
         }
-        this.failures = 0;
-        if (!this.responsive.includes(member)) this.responsive = [...this.responsive, member];
-        const lineage = response.headers[lineageHeader];
-        if (typeof lineage === 'string') this.onLineage?.(lineage);
-        if (!unavailable.has(reasonIn(response))) return resolve(response);
-        response.resume();
-        this.avoid(member);
-        this.avoidReader(member);
-        reject(new MemberError(member, 'the member is not serving requests', true));
+        resolve(response);
       });
       request.on('error', (error) => {
         if (!request.reusedSocket && (signal.aborted || error === timedOut)) spares.noteTimeout(member);
@@ -300,6 +361,7 @@ export class Members {
 
   private onUnresponsive(member: string): void {
     this.unresponsive.add(member);
+    this.learned.onFailure(member);
     this.avoid(member);
   }
 

@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { text } from 'node:stream/consumers';
 import { expect, it, onTestFinished } from 'vitest';
+import { lineageHeader } from '../../../src/base/lineage.js';
 import { silentLog } from '../../../src/base/log.js';
 import { AgentCredentials } from '../../../src/programs/agent/credentials.js';
 import type { Definitions } from '../../../src/programs/agent/definition-files.js';
@@ -16,10 +17,14 @@ import { freePort } from '../../support/ports.js';
 import { until } from '../../support/until.js';
 
 /** @param statusOf returns undefined to leave the request unanswered */
-async function fakeMember(statusOf: (request: IncomingMessage, body: string) => number | undefined, reply = {}) {
+async function fakeMember(
+  statusOf: (request: IncomingMessage, body: string) => number | undefined,
+  reply = {},
+  headers = {},
+) {
   const server = createServer(async (request, response) => {
     const status = statusOf(request, await text(request).catch(() => ''));
-    if (status) response.writeHead(status).end(JSON.stringify({ leaseMs: 500, ...reply }));
+    if (status) response.writeHead(status, headers).end(JSON.stringify({ leaseMs: 500, ...reply }));
   });
   const port = await freePort();
   await once(server.listen(port, '127.0.0.1'), 'listening');
@@ -71,6 +76,38 @@ it('returns to a load balancer from learned addresses that have never responded'
   members.avoidReader(balancer);
   await expect(members.put('internal/agent/heartbeat/web-1', {}, '', 60_000)).rejects.toThrow('never responded');
   await until('writes and reads use the balancer', () => members.current === balancer && members.reader === balancer);
+});
+
+it('sends a learned address only anonymous probes, until it shows the lineage of a configured endpoint', async () => {
+  const requests: string[] = [];
+  const lineage = { [lineageHeader]: '9-2' };
+  const tunnel = await fakeMember(() => 200, {}, { [lineageHeader]: '9-1' });
+  const learned = await fakeMember(
+    ({ url, headers }) => requests.push(`${url} ${headers.authorization}`) && 200,
+    {},
+    lineage,
+  );
+  const members = connectTo(tunnel);
+  const heartbeat = () => members.put('internal/agent/heartbeat/a', { authorization: 'secret' }, '', 60_000);
+  await heartbeat();
+  members.learn([learned]);
+  members.avoid(tunnel);
+  await expect(heartbeat()).rejects.toMatchObject({
+    reason: 'the address leads to another cluster',
+    mayHaveArrived: false,
+  });
+  members.avoid(tunnel);
+  expect([members.current, members.count]).toEqual([tunnel, 1]);
+
+  lineage[lineageHeader] = '9-1';
+  await until('the address has been probed again', () => {
+    members.avoid(tunnel);
+    return members.current === learned;
+  });
+  await heartbeat();
+  await heartbeat();
+  const [probe, sent] = ['/v1/status/leader undefined', '/v1/internal/agent/heartbeat/a secret'];
+  expect(requests).toEqual([probe, probe, sent, sent]);
 });
 
 it('leaves a failed member alone until it needs it again', async () => {

@@ -1,5 +1,6 @@
 /** Endpoints that describe the agent and the cluster. */
 
+import { lineageHeaders } from '../../../base/lineage.js';
 import { parseAddress } from '../../../base/settings/address.js';
 import { currentVersion } from '../../../core/machine/kv/range-query.js';
 import { lostSince, nodeKey } from '../../../core/model/agent-record.js';
@@ -31,7 +32,7 @@ export const infoEndpoints: Endpoints = {
   'acl/': { GET: rejectAcl(aclsDisabled), PUT: onAclWrite, POST: onAclWrite, DELETE: onAclWrite },
   'agent/members': { GET: onMembers },
   'catalog/datacenters': { GET: publicHandler(({ settings }) => [settings.datacenter]) },
-  'status/leader': { GET: publicHandler(leaderOf) },
+  'status/leader': { GET: onLeader },
   'status/peers': { GET: publicHandler(({ call }) => call.replica.members.map(({ peerAddress }) => peerAddress)) },
 };
 
@@ -54,6 +55,12 @@ function rejectAcl(message: string): Handler {
     const isAnonymous = call.caller.isAnonymous && !call.permissions.isAdmin;
     throw consulError(401, message, isAnonymous ? { anonymous: 'true' } : {});
   };
+}
+
+/** An agent sends this to an address that it has learned, to find out which cluster is there. */
+function onLeader(request: ConsulRequest): void {
+  request.call.require();
+  request.reply(leaderOf(request), lineageHeaders(request.call.replica));
 }
 
 function leaderOf({ call }: ConsulRequest): string {
