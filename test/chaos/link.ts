@@ -27,6 +27,7 @@ export class Link {
   constructor(
     private readonly target: number,
     private port = 0,
+    private readonly targetHost = '127.0.0.1',
   ) {}
 
   /** Starts listening, on the same port as before. */
@@ -79,7 +80,7 @@ export class Link {
   }
 
   private onConnection(caller: Socket): void {
-    const listener = connect(this.target, '127.0.0.1');
+    const listener = connect(this.target, this.targetHost);
     const pipe = { caller, listener };
     this.pipes.add(pipe);
     const end = () => {

@@ -247,6 +247,9 @@ it("staging's directory in production stays out, until it is moved aside", async
   renameSync(staging.dataDirectory('n3'), production.dataDirectory('n3'));
   production.boot('n3');
   await alarmOf(production, 'n1', /n1 and n2 have .*; n3 has /);
+  // n3's address is then a learned one, and is left out.
+  const status = await quorate(production, 'status', '--endpoints', production.member('n1').client);
+  expect(status).toMatchObject({ code: 5, errors: expect.stringContaining('see the history alarm of') });
   await production.client('n1', 'n2').config.put('prod/more', 'works', patiently);
   await keep(production, 'n3', 'n1 and n2', 'a');
   await expectHealthy(production);

@@ -1,11 +1,11 @@
 /** Reports the anonymous clients that enabling authentication would break. Each member tracks only its own clients. */
 import { isDenial, type QuorateError } from '../../base/errors.js';
-import type { AnonymousCaller, QuorateClient } from '../../client/index.js';
+import type { AnonymousCaller } from '../../client/index.js';
 import { type AnonymousGrants, anonymousGrantLines, anonymousGrants } from '../../terminal/auth/roles.js';
 import type { CallSettings } from '../../terminal/call.js';
-import { withConnection } from '../../terminal/connect/member-views.js';
+import { withLearned } from '../../terminal/connect/member-views.js';
 import { table, time } from '../../terminal/output/table.js';
-import { causeIn } from '../../terminal/session.js';
+import { causeIn, type Session } from '../../terminal/session.js';
 import { lines } from './names.js';
 
 export interface AnonymousReport extends AnonymousGrants {
@@ -25,10 +25,14 @@ const fullDayMs = 86_100_000;
 /** RPCs to ignore: those of the auth commands themselves, and the member list that every client requests. */
 const ignoredCalls = /^\/quorate\.v1\.(?:AuthService\/|ClusterService\/ListMembers$)/;
 
-export async function anonymousReport(client: QuorateClient, settings: CallSettings): Promise<AnonymousReport> {
+export async function anonymousReport(
+  { client, connection }: Pick<Session, 'client' | 'connection'>,
+  settings: CallSettings,
+): Promise<AnonymousReport> {
   const started = (await client.cluster.members()).members.filter(({ clientAddress }) => clientAddress !== '');
-  const responses = await withConnection(
-    { ...settings, endpoints: started.map(({ clientAddress }) => clientAddress) },
+  const responses = await withLearned(
+    settings,
+    { cluster: connection.ring.cluster, addresses: started.map(({ clientAddress }) => clientAddress) },
     ({ auth }) =>
       Promise.all(
         started.map(({ name, clientAddress }) =>

@@ -73,7 +73,8 @@ async function examine(call: CallSettings, statusTimeoutMs: number, isStrict: bo
       !members.some(
         (view) =>
           view.status?.name === name ||
-          (view.address === clientAddress && (view.isLate || view.denial || isOutOfConnections(view))),
+          (view.address === clientAddress &&
+            (view.isLate || view.denial || view.isForeign || isOutOfConnections(view))),
       ),
   );
   const hostFindings = await examineHost(settings, stopped);

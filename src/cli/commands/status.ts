@@ -4,6 +4,7 @@ import type { Severity } from '../../base/conditions/condition.js';
 import { isListedIn } from '../../base/conditions/table.js';
 import { namesText } from '../../base/conditions/text.js';
 import { lostQuorumAdvice } from '../../base/text/lost-quorum.js';
+import { KnownCluster } from '../../client/connection/known-cluster.js';
 import {
   callCommand,
   callSettings,
@@ -20,6 +21,7 @@ import {
   leaderOf,
   type MemberView,
   memberViews,
+  quorumWitness,
 } from '../../terminal/connect/member-views.js';
 import { loggedIn } from '../../terminal/connect/one-login.js';
 import { CommandError, CommandExit } from '../../terminal/exit-codes.js';
@@ -66,7 +68,15 @@ Examples:
       const leader = leaderOf(members);
       const view = await viewOf(servers, members, statusTimeoutOf(command));
       printResult(terminal, format, statusJson(view), () => statusLines(view, hash, terminal).join('\n'));
-      if (leader === undefined) {
+      // The other side may deny access, or be unknown to the members that respond.
+      const alarmed = members.flatMap(({ status }) => (status && hasHistoryAlarm(status) ? status.name : []));
+      const witness = quorumWitness(members);
+      if (witness && alarmed.length === 0)
+        throw new CommandError(
+          `${witness.name} has a quorum, but the other members cannot be reached from here; to see them, list an address for each in --endpoints`,
+          CommandExit.UNAVAILABLE,
+        );
+      if (leader === undefined && !witness) {
         const cause = members.some(({ status }) => status)
           ? undefined
           : members.find(({ failure }) => failure)?.failure;
@@ -76,8 +86,6 @@ Examples:
             : `no member responds: ${causeIn(cause)}`;
         throw new CommandError(message, CommandExit.UNAVAILABLE);
       }
-      // The other side may deny access, or be unknown to the members that respond.
-      const alarmed = members.flatMap(({ status }) => (status && hasHistoryAlarm(status) ? status.name : []));
       if (alarmed.length > 0)
         throw new CommandError(
           `the members are not one cluster: see the history alarm of ${namesText(alarmed)}`,
@@ -93,9 +101,10 @@ async function viewOf(servers: Servers, members: readonly MemberView[], timeoutM
 /** Shows a live table in a terminal. Otherwise prints one table after another. */
 async function watch(servers: Servers, timeoutMs: number, format: Format, terminal: Terminal): Promise<void> {
   const signal = terminal.interrupted();
-  let view = await viewOf(servers, await memberViews(servers, timeoutMs, false), timeoutMs);
+  const cluster = new KnownCluster();
+  let view = await viewOf(servers, await refresh(servers, cluster, [], timeoutMs), timeoutMs);
   const lines = (columns?: number) => [
-    `${time(Date.now())}, leader: ${leaderOf(view.members) ?? 'none'}`,
+    `${time(Date.now())}, leader: ${leaderOf(view.members) ?? quorumWitness(view.members)?.leaderName ?? 'none'}`,
     ...statusLines(view, false, terminal, columns),
   ];
   const screen = terminal.drawable && !format ? new Screen(terminal, ({ columns }) => lines(columns)) : undefined;
@@ -105,7 +114,7 @@ async function watch(servers: Servers, timeoutMs: number, format: Format, termin
       else terminal.write(`${format ? eventText(format, statusJson(view)) : `${lines().join('\n')}\n`}\n`);
       await sleep(watchEveryMs, undefined, { signal }).catch(() => {});
       if (signal.aborted) return;
-      view = await viewOf(servers, await refresh(servers, view.members, timeoutMs), timeoutMs);
+      view = await viewOf(servers, await refresh(servers, cluster, view.members, timeoutMs), timeoutMs);
     }
   } finally {
     screen?.close();
@@ -113,15 +122,17 @@ async function watch(servers: Servers, timeoutMs: number, format: Format, termin
 }
 
 /** Also queries the members that responded last time, because the given endpoint may be the member that fails. */
-async function refresh(servers: Servers, before: readonly MemberView[], timeoutMs: number): Promise<MemberView[]> {
+async function refresh(
+  servers: Servers,
+  cluster: KnownCluster,
+  before: readonly MemberView[],
+  timeoutMs: number,
+): Promise<MemberView[]> {
   const alive = before.filter(({ status }) => status);
-  const known = (alive.length > 0 ? alive : before).flatMap(({ address }) => address || []);
-  const members = await memberViews(
-    { ...servers, endpoints: [...new Set([...servers.endpoints, ...known])] },
-    timeoutMs,
-    false,
-  );
-  return members.some(({ status }) => status) ? members : before.map((member) => ({ ...member, status: undefined }));
+  const addresses = (alive.length > 0 ? alive : before).flatMap(({ address }) => address || []);
+  const members = await memberViews(servers, timeoutMs, false, { cluster, addresses });
+  if (before.length === 0 || members.some(({ status }) => status)) return members;
+  return before.map((member) => ({ ...member, status: undefined }));
 }
 
 function statusJson({ members, conditions, failure, wasRead }: ClusterView): object {
@@ -134,9 +145,13 @@ function statusJson({ members, conditions, failure, wasRead }: ClusterView): obj
       sinceMs,
       untilMs,
     }));
+  const foreign = members.filter(({ isForeign }) => isForeign);
   return {
     leader: leaderOf(members) ?? null,
-    members: members.map(memberJson),
+    members: members.filter(({ isForeign }) => !isForeign).map(memberJson),
+    ...(foreign.length > 0 && {
+      otherCluster: foreign.map(({ name, address }) => ({ name: name ?? null, clientAddress: address })),
+    }),
     alarms: alarmsOf(members).map(({ kind, member, sinceMs, message }) => ({
       kind,
       member,
@@ -150,13 +165,23 @@ function statusJson({ members, conditions, failure, wasRead }: ClusterView): obj
 }
 
 function statusLines(view: ClusterView, hash: boolean, { colours }: Terminal, columns?: number): string[] {
-  const members = inOrder(view.members);
+  const members = inOrder(view.members.filter(({ isForeign }) => !isForeign));
   const cut = (line: string) => (columns === undefined ? line : fitted(line, columns).trimEnd());
   return [
     ...paintRows(statusTable(members, hash).replace(/.+/g, cut), members.map(colorOf), colours),
-    ...[...lateLines(members), ...conditionLines(view)].map(({ text, color }) =>
+    ...[...foreignLines(view.members), ...lateLines(members), ...conditionLines(view)].map(({ text, color }) =>
       color ? paint(cut(text), color, colours) : cut(text),
     ),
+  ];
+}
+
+function foreignLines(members: readonly MemberView[]): { text: string; color: Color }[] {
+  const foreign = inOrder(members.filter(({ isForeign }) => isForeign));
+  if (foreign.length === 0) return [];
+  const names = namesText(foreign.map(({ name, address }) => (name ? `${address} (${name})` : address)));
+  const verb = foreign.length === 1 ? 'leads' : 'lead';
+  return [
+    { text: escapeControls(`warning: left out ${names}, which ${verb} to another cluster from here`), color: 'yellow' },
   ];
 }
 

@@ -5,7 +5,7 @@ import { QuorateError } from '../../base/errors.js';
 import { since } from '../../base/levels.js';
 import { describeInstant, utcText } from '../../base/text/instant.js';
 import type { Servers } from '../../terminal/call.js';
-import { leaderOf, type MemberView, withConnection } from '../../terminal/connect/member-views.js';
+import { leaderOf, type MemberView, quorumWitness, withConnection } from '../../terminal/connect/member-views.js';
 import { clusterFacts } from './cluster-facts.js';
 import { factsOfOlderMember } from './older-members.js';
 
@@ -43,7 +43,7 @@ async function listedByMember(
     candidates.find(({ status }) => status?.appliedIndex) ??
     candidates[0];
   if (!member?.status) return { conditions: [], wasRead: false };
-  const state = { level: member.status.level, hasQuorum: leader !== undefined };
+  const state = { level: member.status.level, hasQuorum: leader !== undefined || quorumWitness(members) !== undefined };
   const only = { ...servers, endpoints: [member.address], timeoutMs };
   try {
     return await withConnection(only, async (client, connection) => {

@@ -9,6 +9,8 @@ import {
   lateAdvice,
   leaderOf,
   type MemberView,
+  quorumWitness,
+  votersOf,
 } from '../../terminal/connect/member-views.js';
 import { size } from '../../terminal/output/table.js';
 import { causeIn } from '../../terminal/session.js';
@@ -28,28 +30,39 @@ import { checkMemberMemory } from './memory.js';
 /** Long enough to span many heartbeats, even with slow timers. */
 const idleTimeoutMs = 10_000;
 
+const reachAdvice = "list an address for each member in --endpoints, or run this in the cluster's network";
+
 export function examineCluster(members: readonly MemberView[], requiresTls = false): Finding[] {
   const leader = leaderOf(members);
   const responding = members.flatMap(({ status }) => status ?? []);
   const late = members.filter(({ isLate }) => isLate).length;
   // The late members may have a leader, if they complete a majority.
-  const voters = members.filter(({ address, learner }) => address !== '' && !learner);
+  const voters = votersOf(members);
   const mayHaveLeader = late > 0 && voters.filter(({ status, isLate }) => status || isLate).length > voters.length / 2;
-  const counts = `${responding.length} of ${members.length} responding${late > 0 ? ` in time, ${late} late` : ''}`;
-  const found = `${counts}, leader: ${leader ?? (mayHaveLeader ? 'unknown' : 'none')}`;
+  const total = members.filter(({ hasAlias }) => !hasAlias).length;
+  const counts = `${responding.length} of ${total} responding${late > 0 ? ` in time, ${late} late` : ''}`;
+  const witness = quorumWitness(members);
+  const found = `${counts}, leader: ${leader ?? witness?.leaderName ?? (mayHaveLeader ? 'unknown' : 'none')}`;
+  const remedy = mayHaveLeader
+    ? 'the cluster may still be serving requests: try again with a longer --timeout'
+    : noQuorumRemedy;
   return [
     finding(
       'members',
       'cluster',
-      stateOf(false, !leader),
+      stateOf(witness !== undefined, !leader && !witness),
       found,
-      mayHaveLeader ? 'the cluster may still be serving requests: try again with a longer --timeout' : noQuorumRemedy,
+      witness
+        ? `${witness.name} has a quorum, but the other members cannot be reached from here: ${reachAdvice}`
+        : remedy,
     ),
     ...checkVersions(responding),
     // The alarm of a member that has stepped aside says why it does not respond.
     ...inOrder(members)
       .filter(({ steppedAside }) => !steppedAside)
-      .flatMap((view) => (view.status ? examineMember(view, view.status, requiresTls) : [checkUnreachable(view)])),
+      .flatMap((view) =>
+        view.status ? examineMember(view, view.status, requiresTls) : [checkUnreachable(view, witness !== undefined)],
+      ),
   ];
 }
 
@@ -77,7 +90,8 @@ export function isOutOfConnections({ failure = '' }: MemberView): boolean {
   return /too many connections|connectionsPerAddress/.test(failure);
 }
 
-function checkUnreachable(view: MemberView): Finding {
+/** @param isProven true if the cluster has a quorum although no majority responds */
+function checkUnreachable(view: MemberView, isProven: boolean): Finding {
   const { name, address, failure } = view;
   if (address === '')
     return finding(
@@ -86,6 +100,14 @@ function checkUnreachable(view: MemberView): Finding {
       'warning',
       'a member was added but never started',
       'start it, or remove it with "quorate cluster remove"',
+    );
+  if (view.isForeign)
+    return finding(
+      'ports',
+      name ?? address,
+      'failure',
+      `${address} leads to another cluster from here, and is left out`,
+      reachAdvice,
     );
   const cause = causeIn(failure ?? '');
   if (isOutOfConnections(view))
@@ -125,7 +147,7 @@ function checkUnreachable(view: MemberView): Finding {
     name ?? address,
     'failure',
     `${address} does not respond (${cause})`,
-    'start the member, or open this port in the firewall',
+    isProven || view.hasAlias ? reachAdvice : 'start the member, or open this port in the firewall',
   );
 }
 

@@ -21,9 +21,10 @@ export function healthOf(views: readonly MemberView[], earlier?: Health): Health
     .sort((a, b) => b.term - a.term);
   const committed = (earlier?.leader ?? leader)?.commitIndex ?? 0;
   const stalled = views.flatMap(({ name }) => (name !== undefined && hasStalledDisk(name, views) ? name : []));
-  const problems = views.flatMap(({ name, address, status, steppedAside }) => {
+  const problems = views.flatMap(({ name, address, status, steppedAside, isForeign }) => {
     if (name !== undefined && stalled.includes(name)) return `${name} has a stalled disk`;
     if (steppedAside) return `${name} has stepped aside`;
+    if (!status && isForeign) return `${name}'s address ${address} leads to another cluster from here`;
     const problem = status ? problemOf(status, leader, committed) : 'does not respond';
     return problem === undefined ? [] : `${name ?? address} ${problem}`;
   });

@@ -1,10 +1,11 @@
 /** Polls the members of a cluster, each over its own connection. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isDenial } from '../../base/errors.js';
+import type { KnownCluster } from '../../client/connection/known-cluster.js';
 import { reasonOf } from '../../client/errors.js';
 import type { ClusterMember, MemberStatus, QuorateClient } from '../../client/index.js';
 import type { Servers } from '../../terminal/call.js';
-import { withConnection } from '../../terminal/connect/member-views.js';
+import { isForeign, withLearned } from '../../terminal/connect/member-views.js';
 import { CommandError, CommandExit } from '../../terminal/exit-codes.js';
 import { type Health, healthOf } from './health.js';
 
@@ -16,13 +17,15 @@ export class Observer {
   constructor(
     readonly cluster: Pick<QuorateClient['cluster'], 'status' | 'transferLeadership'>,
     readonly members: readonly ClusterMember[],
+    /** Returns true if the address has led to another cluster, whose members may have the same IDs. */
+    private readonly isForeign: (address: string, status?: MemberStatus) => boolean = () => false,
   ) {}
 
   /** Returns undefined if the member does not respond. @throws QuorateError if it denies access */
   async statusOf({ id, clientAddress }: ClusterMember): Promise<MemberStatus | undefined> {
     try {
       const status = await this.cluster.status({ endpoint: clientAddress, timeoutMs: responseTimeoutMs });
-      return status.memberId === id ? status : undefined;
+      return status.memberId === id && !this.isForeign(clientAddress, status) ? status : undefined;
     } catch (error) {
       const reason = reasonOf(error);
       if (reason === undefined || isDenial(reason)) throw error;
@@ -35,6 +38,7 @@ export class Observer {
     return new Observer(
       this.cluster,
       this.members.filter(({ name }) => !names.includes(name)),
+      this.isForeign,
     );
   }
 
@@ -74,18 +78,25 @@ export class Observer {
       name: member.name,
       address: member.clientAddress,
       status: await this.statusOf(member),
+      isForeign: this.isForeign(member.clientAddress),
     }));
     return healthOf(await Promise.all(views), earlier);
   }
 }
 
-/** Runs `work` with an observer of all members that have ever started. */
+/**
+ * Runs `work` with an observer of all members that have ever started.
+ * @param cluster the cluster that has listed the members
+ */
 export function withObserver<T>(
   servers: Servers,
+  cluster: KnownCluster,
   members: readonly ClusterMember[],
   work: (observer: Observer) => Promise<T>,
 ): Promise<T> {
   const started = members.filter(({ name }) => name !== '');
-  const endpoints = started.map(({ clientAddress }) => clientAddress);
-  return withConnection({ ...servers, endpoints }, ({ cluster }) => work(new Observer(cluster, started)));
+  const addresses = started.map(({ clientAddress }) => clientAddress);
+  return withLearned(servers, { cluster, addresses }, (client, { ring }) =>
+    work(new Observer(client.cluster, started, (address, status) => isForeign(ring, address, status))),
+  );
 }

@@ -1,6 +1,6 @@
 import type { Log } from '../../base/log.js';
 import { Connection } from '../../client/connection/connection.js';
-import type { ConnectOptions } from '../../client/options.js';
+import type { ConnectOptions, Tuning } from '../../client/options.js';
 import { QuorateClient } from '../../client/quorate-client.js';
 import { DefaultLog } from '../../client/warnings.js';
 import { JwtRenewal, type RenewalHost } from './jwt-renewal.js';
@@ -15,11 +15,12 @@ export function connect(options: ConnectOptions): QuorateClient {
 }
 
 /** Like connect(), for commands that need more control than the client's API offers. */
-export function openConnection(options: ConnectOptions, host?: RenewalHost): Connection {
+export function openConnection(options: ConnectOptions, host?: RenewalHost, tuning?: Partial<Tuning>): Connection {
   return withRenewal(
     new Connection(
       { ...options, consumer: options.consumer ?? false, log: options.log ?? commandLog() },
       lightTransport,
+      tuning,
     ),
     options,
     host,
@@ -28,7 +29,7 @@ export function openConnection(options: ConnectOptions, host?: RenewalHost): Con
 
 /** Commands report outages and rejections in their own words, so their clients print only what no command covers. */
 export function commandLog(): Log {
-  return new DefaultLog(['QUORATE_INVALID_ADDRESS', 'QUORATE_CALLBACK_FAILED']);
+  return new DefaultLog(['QUORATE_INVALID_ADDRESS', 'QUORATE_CALLBACK_FAILED', 'QUORATE_OTHER_CLUSTER']);
 }
 
 /** Keeps a connection authenticated after its JWT has expired. */

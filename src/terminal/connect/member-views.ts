@@ -1,13 +1,18 @@
 /** Collects the status of every member of a cluster. */
 
 import { isDenial, type QuorateError } from '../../base/errors.js';
+import { since } from '../../base/levels.js';
 import type { Connection } from '../../client/connection/connection.js';
+import { KnownCluster, otherClusterText } from '../../client/connection/known-cluster.js';
 import { withoutOperation } from '../../client/connection/operation.js';
+import type { Ring } from '../../client/connection/ring.js';
 import type { ClusterMember, MemberStatus } from '../../client/index.js';
 import { QuorateClient } from '../../client/quorate-client.js';
+import { DefaultLog } from '../../client/warnings.js';
 import type { Servers } from '../call.js';
 import { openConnection } from './connect.js';
 import { PortProbe } from './port-probe.js';
+import { provesQuorum } from './quorum-proof.js';
 
 export const lateAdvice =
   'likely causes are a CPU quota or a busy host, a burst of TLS handshakes and logins, as after a failover, or a suspended process. "quorate doctor --timeout 30s" shows what a member is short of';
@@ -32,27 +37,68 @@ export interface MemberView {
   readonly clockOffsetMs?: number | undefined;
   /** Set if the member is running but denied the status request. */
   readonly denial?: QuorateError | undefined;
+  /** The cluster that responded (known-cluster.ts). */
+  readonly cluster?: string | undefined;
+  /** True if the member advertises an address that leads to another cluster from this host. It then has no status. */
+  readonly isForeign?: boolean;
+  /** True if the member has no status here, but has responded at a configured endpoint, such as a tunnel. */
+  readonly hasAlias?: boolean;
+  /** True if no majority has responded, but this member has confirmed a read with one. */
+  readonly provesQuorum?: boolean;
+}
+
+/** Addresses that the members of a cluster advertise. They get requests only after they have shown that cluster. */
+export interface Learned {
+  readonly cluster: KnownCluster;
+  readonly addresses: readonly string[];
 }
 
 /**
  * Queries every endpoint and, if any responds, all other members of its cluster.
  * @throws QuorateError if every member that responds denies access
  */
-export async function memberViews(servers: Servers, timeoutMs: number, hash: boolean): Promise<MemberView[]> {
-  const { endpoints } = servers;
-  const asked = await queryMembers(servers, timeoutMs, hash);
-  const responding = asked.filter(({ status }) => status).map(({ address }) => address);
-  const denial = asked.find((view) => view.denial)?.denial;
-  if (responding.length === 0 && denial) throw denial;
-  if (responding.length === 0) return asked;
-  const members = await knownMembers({ ...servers, endpoints: responding }, timeoutMs);
+export function memberViews(
+  servers: Servers,
+  timeoutMs: number,
+  hash: boolean,
+  learned: Learned = { cluster: new KnownCluster(), addresses: [] },
+): Promise<MemberView[]> {
+  return withLearned(servers, learned, async (client, connection) => {
+    const query = (addresses: readonly string[]) => queryAt(client, connection, addresses, timeoutMs, hash);
+    const first = [...new Set([...servers.endpoints, ...learned.addresses])];
+    const asked = await query(first);
+    const responding = asked.find(({ status }) => status);
+    const denial = asked.find((view) => view.denial)?.denial;
+    if (!responding && denial) throw denial;
+    if (!responding) return asked;
+    connection.ring.prefer(connection.endpointAt(responding.address));
+    const { members } = await client.cluster.members({ timeoutMs }).catch(() => ({ members: [] }));
+    const advertised = members.flatMap(({ name, clientAddress }) => (name === '' ? [] : clientAddress));
+    connection.ring.updateMembers([...first, ...advertised], 0);
+    const others = await query(advertised.filter((address) => !first.includes(address)));
+    const views = merged(members, asked, others);
+    if (leaderOf(views) !== undefined) return views;
+    return Promise.all(
+      views.map(async (view) =>
+        view.status?.leaderId && (await provesQuorum(connection, view.address, timeoutMs))
+          ? { ...view, provesQuorum: true }
+          : view,
+      ),
+    );
+  });
+}
+
+/** Returns a view of each member, and of each of the first addresses that adds something to those. */
+function merged(
+  members: readonly ClusterMember[],
+  asked: readonly MemberView[],
+  others: readonly MemberView[],
+): MemberView[] {
   const started = members.filter(({ name }) => name !== '');
-  const remaining = started.map(({ clientAddress }) => clientAddress).filter((address) => !endpoints.includes(address));
-  const others = await queryMembers({ ...servers, endpoints: remaining }, timeoutMs, hash);
   const views = new Map([...asked, ...others].map((view) => [view.address, view]));
   const alarms = [...views.values()].flatMap(({ status }) => status?.alarms ?? []);
   const isAside = (name: string) => alarms.some(({ kind, member }) => kind === 'aside' && member === name);
-  const named = started.map(({ name, learner, readReplica, clientAddress: address }) => ({
+  const named = started.map(({ id, name, learner, readReplica, clientAddress: address }) => ({
     status: undefined,
     ...views.get(address),
     address,
@@ -61,16 +107,27 @@ export async function memberViews(servers: Servers, timeoutMs: number, hash: boo
     readReplica,
     ...(isAside(name) && !views.get(address)?.status && { steppedAside: true }),
     ...(hasStalledDisk(name, [...views.values()]) && { diskStalled: true }),
+    ...(!views.get(address)?.status && asked.some(({ status }) => status?.memberId === id) && { hasAlias: true }),
   }));
   // An endpoint may be an alias of a member's address, or may not belong to any member.
-  const seen = new Set(named.flatMap(({ status }) => status?.memberId ?? []));
-  const rest = asked.filter(({ address, status }) =>
-    status ? !seen.has(status.memberId) : !named.some((member) => member.address === address),
-  );
+  const seen = new Set(named.filter(({ status }) => status).map(identityOf));
+  const rest = asked
+    .filter((view) =>
+      view.status ? !seen.has(identityOf(view)) : !named.some(({ address }) => address === view.address),
+    )
+    .map((view) => {
+      const member = started.find(({ id }) => id === view.status?.memberId);
+      return member?.learner ? { ...view, learner: true, readReplica: member.readReplica } : view;
+    });
   const unstarted = members
     .filter(({ name }) => name === '')
     .map(() => ({ address: '', name: undefined, status: undefined }));
   return [...named, ...rest, ...unstarted];
+}
+
+/** Member IDs only hash names, so they repeat in other clusters. */
+function identityOf({ cluster, status }: MemberView): string {
+  return `${cluster}/${status?.memberId}`;
 }
 
 /** Consults every member, because a stalled one may not respond, and older versions do not know the alarm. */
@@ -85,23 +142,46 @@ export function hasHistoryAlarm({ alarms }: MemberStatus): boolean {
 
 /** Queries each of the given endpoints, without discovering other members. */
 export async function queryMembers(servers: Servers, timeoutMs: number, hash: boolean): Promise<MemberView[]> {
-  const { endpoints: addresses } = servers;
-  if (addresses.length === 0) return [];
-  return withConnection(servers, (client) =>
-    Promise.all(
-      addresses.map(async (address) => {
-        const sentAt = Date.now();
-        const probe = new PortProbe(address, timeoutMs);
-        const asked = client.cluster.status({ endpoint: address, timeoutMs, withStateHash: hash });
-        return asked
-          .then(
-            (status) => ({ address, name: status.name, status, clockOffsetMs: clockOffset(status, sentAt) }),
-            (error: QuorateError) => failedView(address, error, probe),
-          )
-          .finally(() => probe.close());
-      }),
-    ),
+  if (servers.endpoints.length === 0) return [];
+  return withConnection(servers, (client, connection) =>
+    queryAt(client, connection, servers.endpoints, timeoutMs, hash),
   );
+}
+
+function queryAt(
+  client: QuorateClient,
+  { ring }: Connection,
+  addresses: readonly string[],
+  timeoutMs: number,
+  hash: boolean,
+): Promise<MemberView[]> {
+  return Promise.all(
+    addresses.map(async (address): Promise<MemberView> => {
+      const sentAt = Date.now();
+      const probe = new PortProbe(address, timeoutMs);
+      const view = await client.cluster
+        .status({ endpoint: address, timeoutMs, withStateHash: hash })
+        .then(
+          (status) => ({ address, name: status.name, status, clockOffsetMs: clockOffset(status, sentAt) }),
+          (error: QuorateError) => failedView(address, error, probe),
+        )
+        .finally(() => probe.close());
+      if (isForeign(ring, address, view.status))
+        return { address, name: undefined, status: undefined, failure: otherClusterText, isForeign: true };
+      return { ...view, cluster: ring.find(address)?.cluster };
+    }),
+  );
+}
+
+/** A member that cannot show its lineage is asked for its status anyway, which may reveal another cluster. */
+export function isForeign(ring: Ring, address: string, status: MemberStatus | undefined): boolean {
+  const endpoint = ring.find(address);
+  if (!endpoint) return false;
+  if (!status || ring.isConfigured(endpoint) || endpoint.cluster === undefined) return endpoint.isForeign;
+  const verdict = ring.cluster.verdictOn(endpoint.cluster);
+  // In a cluster that has a lineage, every member supports it, and a leader has it.
+  const isOlder = status.knownLevel < since.eras || (status.role === 'LEADER' && status.level < since.eras);
+  return verdict === 'other' || (verdict === 'unknown' && isOlder);
 }
 
 async function failedView(address: string, error: QuorateError, probe: PortProbe): Promise<MemberView> {
@@ -135,18 +215,23 @@ export function inOrder(members: readonly MemberView[]): MemberView[] {
   );
 }
 
-async function knownMembers(servers: Servers, timeoutMs: number): Promise<readonly ClusterMember[]> {
-  return withConnection(servers, async (client) => {
-    const { members } = await client.cluster.members({ timeoutMs });
-    return members;
-  }).catch(() => []);
+type Work<T> = (client: QuorateClient, connection: Connection) => Promise<T>;
+
+export function withConnection<T>(servers: Servers, work: Work<T>): Promise<T> {
+  return closing(openConnection(servers), work);
 }
 
-export async function withConnection<T>(
-  servers: Servers,
-  work: (client: QuorateClient, connection: Connection) => Promise<T>,
-): Promise<T> {
-  const connection = openConnection(servers);
+/** Like withConnection(), for requests to particular members. The caller reports addresses of another cluster. */
+export function withLearned<T>(servers: Servers, { cluster, addresses }: Learned, work: Work<T>): Promise<T> {
+  const connection = openConnection({ ...servers, log: new DefaultLog([]) }, undefined, {
+    membersMs: Number.POSITIVE_INFINITY,
+  });
+  connection.ring.cluster = cluster;
+  connection.ring.updateMembers(addresses, 0);
+  return closing(connection, work);
+}
+
+async function closing<T>(connection: Connection, work: Work<T>): Promise<T> {
   const client = new QuorateClient(connection);
   try {
     return await work(client, connection);
@@ -155,9 +240,21 @@ export async function withConnection<T>(
   }
 }
 
+/** Returns the voters, each once, however many addresses lead to it. */
+export function votersOf(members: readonly MemberView[]): MemberView[] {
+  const isRepeated = (view: MemberView, at: number) =>
+    view.status && view.cluster && members.slice(0, at).some((other) => identityOf(other) === identityOf(view));
+  return members.filter((view, at) => view.address !== '' && !view.learner && !view.hasAlias && !isRepeated(view, at));
+}
+
+/** Returns a member that has a quorum although no majority responds, as behind a tunnel. */
+export function quorumWitness(members: readonly MemberView[]): MemberStatus | undefined {
+  return members.find((view) => view.provesQuorum)?.status;
+}
+
 /** Returns the leader that a majority of the voters agree on in the same term. */
 export function leaderOf(members: readonly MemberView[]): string | undefined {
-  const voters = members.filter(({ address, learner }) => address !== '' && !learner);
+  const voters = votersOf(members);
   const votes = new Map<string, number>();
   for (const { status } of voters) {
     if (!status?.leaderId) continue;

@@ -33,7 +33,7 @@ Examples:
   quorate auth enable ann --yes --new-password-file ann.password`,
     )
     .action((user: string, options: Options, command: Command) =>
-      withClient(command, terminal, async ({ client, format, askAboutCluster, printResult }) => {
+      withClient(command, terminal, async ({ client, connection, format, askAboutCluster, printResult }) => {
         checkLoginName(user);
         const { enabled } = await client.auth.whoAmI();
         if (enabled && !options.dryRun)
@@ -41,7 +41,7 @@ Examples:
             'authentication is already enabled: use "quorate user passwd" to change a password, or "quorate auth reset" if it is lost',
             CommandExit.PRECONDITION,
           );
-        const report = await anonymousReport(client, callSettings(command, terminal));
+        const report = await anonymousReport({ client, connection }, callSettings(command, terminal));
         if (options.dryRun) return printResult({ enabled, ...report }, () => reportText(report));
         if (!format) terminal.write(`${reportText(report)}\n\n`);
         else if (!options.yes) terminal.writeError(reportText(report));

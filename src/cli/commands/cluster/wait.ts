@@ -1,4 +1,5 @@
 import type { Command } from 'commander';
+import type { KnownCluster } from '../../../client/connection/known-cluster.js';
 import type { QuorateClient } from '../../../client/index.js';
 import { type CallSettings, callCommand, callSettings } from '../../../terminal/call.js';
 import { CommandError } from '../../../terminal/exit-codes.js';
@@ -25,8 +26,8 @@ Example:
   quorate cluster wait --timeout 5m`,
     )
     .action((_options: object, command: Command) =>
-      withClient(command, terminal, async ({ client, printResult }) => {
-        const { leader, views } = await healthy(client, callSettings(command, terminal));
+      withClient(command, terminal, async ({ client, connection, printResult }) => {
+        const { leader, views } = await healthy(client, connection.ring.cluster, callSettings(command, terminal));
         const names = views.map(({ name }) => name).sort();
         printResult(
           { leader: leader?.name, members: names },
@@ -36,13 +37,13 @@ Example:
     );
 }
 
-async function healthy(client: QuorateClient, settings: CallSettings): Promise<Health> {
+async function healthy(client: QuorateClient, cluster: KnownCluster, settings: CallSettings): Promise<Health> {
   const deadline = performance.now() + settings.timeoutMs;
   for (;;) {
     const { members } = await client.cluster.members({ timeoutMs: Math.max(roundMs, deadline - performance.now()) });
     const roundEnd = Math.min(deadline, performance.now() + roundMs);
     try {
-      return await withObserver(settings, members, (observer) => observer.healthy(roundEnd));
+      return await withObserver(settings, cluster, members, (observer) => observer.healthy(roundEnd));
     } catch (error) {
       if (!(error instanceof CommandError) || performance.now() >= deadline) throw error;
     }
