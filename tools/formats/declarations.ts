@@ -1,11 +1,8 @@
-/**
- * Resolves the types of src/member/formats.ts with the compiler, which checks only what it is asked about. This is the
- * only file that uses TypeScript 7's unstable API.
- */
+/** Resolves the types of src/member/formats.ts with the compiler, which checks only what it is asked about. */
 import { readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
-import type { Node } from 'typescript/unstable/ast';
-import * as is from 'typescript/unstable/ast/is';
+import type { Node } from 'typescript/ast';
+import * as is from 'typescript/ast/is';
 import {
   API,
   type Checker,
@@ -16,7 +13,7 @@ import {
   type Type,
   TypeFlags,
   type Symbol as TypeSymbol,
-} from 'typescript/unstable/sync';
+} from 'typescript/sync';
 
 export const formatsModule = 'src/member/formats.ts';
 
@@ -69,7 +66,7 @@ export function readDeclarations(root: string): Declarations {
   const configFile = inRoot('tools/formats/tsconfig.json');
   const api = new API({ cwd: root });
   try {
-    const project = api.updateSnapshot({ openProjects: [configFile] }).getProject(configFile);
+    const project = api.createSnapshot({ openProjects: [configFile] }).getConfiguredProject(configFile);
     const source = project?.program.getSourceFile(inRoot(formatsModule));
     const module = source && project?.checker.getSymbolAtLocation(source);
     const formats = module && project?.checker.getMemberInModuleExports(module, 'Formats');
@@ -158,9 +155,8 @@ class Resolver {
 
   private itemsOf(type: Type, at: string): Field[] {
     if (!type.isTypeReference()) throw new Error(`${at} is no array`);
-    const target = type.getTarget();
     return this.checker.getTypeArguments(type).map((item, index) => {
-      const flags = target.isTupleType() ? (target.elementFlags[index] ?? 0) : ElementFlags.Rest;
+      const flags = type.isTupleType() ? (type.getTarget().elementFlags[index] ?? 0) : ElementFlags.Rest;
       const name = flags & ElementFlags.Variable ? '*' : String(index);
       return this.itemOf(name, item, at, Boolean(flags & ElementFlags.Optional));
     });

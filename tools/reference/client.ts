@@ -1,6 +1,6 @@
 /**
  * The client reference: every exported declaration with its doc comments. It reads the declaration files that the
- * build emits, which have no bodies and a fixed layout. TypeScript 7 has no stable compiler API.
+ * build emits, which have no bodies and a fixed layout.
  */
 import path from 'node:path';
 import { codeBlock, docText, page, prose, read } from './markdown.js';
