@@ -20,9 +20,9 @@ const steps = {
   async awaitedCallback() {
     let saved = 0;
     const writer = quorate.bulk({
-      async onAcknowledged(sequence) {
+      async onAcknowledged({ number }) {
         await sleep(50);
-        saved = sequence;
+        saved = number;
       },
     });
     await writer.publish(`${namespace}/awaited`, 'x');
@@ -43,7 +43,7 @@ const steps = {
     /** @type {unknown[]} */
     const applied = [];
     let isSlow = false;
-    binding.onChange(async (value) => {
+    binding.onChange(async ({ current: value }) => {
       isSlow ||= value === 'slow';
       if (value === 'slow') await until('a later call has ended', () => applied.length > 0);
       applied.push(value);
