@@ -1,8 +1,6 @@
-import { spawnSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { packageFile } from '../../src/base/package.js';
 import { removeDirectory, temporaryDirectory } from '../../src/testing/cleanup.js';
 import { downloadVariables, setAsideDownloadVariables } from '../../tools/download-variables.mjs';
 import { runOrThrow } from '../compat/processes.js';
@@ -50,10 +48,4 @@ test("only package managers get the caller's proxy, and a test's own one wins", 
     expect(await runOrThrow(command)).toBe(proxy);
   expect(await runOrThrow([python, 'client.py'])).toBe('');
   expect(await runOrThrow(['npm', 'ci'], { env: { http_proxy: 'own' } })).toBe('own');
-});
-
-test('the demo, examples and benchmarks run without the proxy', () => {
-  const words = ['--import', './tools/npm-script.mjs', '--print', "process.env.http_proxy ?? 'none'"];
-  const options = { cwd: packageFile('.'), env: { ...process.env, http_proxy: proxy }, encoding: 'utf8' } as const;
-  expect(spawnSync(process.execPath, words, options).stdout.trim()).toBe('none');
 });

@@ -81,3 +81,17 @@ it("a member's own command is rejected until the last member is upgraded", async
   await reach(cluster, since.tokenExpiry);
   expect((await announce(cluster.member(1))).outcome).toBeDefined();
 });
+
+it('a command that this version does not know is skipped', async () => {
+  cluster = await MemoryCluster.start({ size: 1 });
+  const member = cluster.member(1);
+  // An empty message in field 1000 of Command.
+  member.running.submitPacked(Uint8Array.of(0xc2, 0x3e, 0), cluster.now + 60_000, () => {});
+  const next = member.put('key');
+  await cluster.settle();
+  expect([member.fatal, next.status, member.running.machine.originState(member.id)?.lastSequence]).toEqual([
+    undefined,
+    'OK',
+    2,
+  ]);
+});
