@@ -96,8 +96,30 @@ test("a view's repeat leaves out the items that are still as they were delivered
   view.onChange(listener);
   for (const key of ['slow', 'other']) await publish(key, 'x');
   await finish(1, 0, 2);
-  expect(calls.map(({ event }) => event.updated.map(({ key }) => key))).toEqual([['slow'], ['other'], ['other']]);
+  expect(calls.map(({ event }) => event.updated.map(({ key }) => key))).toEqual([['slow'], ['other'], []]);
 });
+
+test.each(orders)(
+  "a listener that reads a view's `current` ends on the newest, in the order %i %i %i",
+  async (...order) => {
+    const view = client.config.view({ namespace: 'p' });
+    await view.ready();
+    const { calls, listener, publish, finish } = slowListener<string[]>((keys) => {
+      applied = keys;
+    });
+    let applied: string[] = [];
+    const opened: string[] = [];
+    view.onChange(({ updated }) => {
+      opened.push(...updated.map(({ key }) => key));
+      return listener([...view.current.keys()]);
+    });
+    await publish('a', undefined);
+    for (const key of ['b', 'c']) await publish(key, 'x');
+    await finish(...order);
+    for (let index = 3; index < calls.length; index++) await finish(index);
+    expect({ applied, opened }).toEqual({ applied: ['b', 'c'], opened: ['b', 'c'] });
+  },
+);
 
 test('a repeat leads from the overtaken value to the current one, although another call never settles', async () => {
   const { calls, publish, finish } = await bound();

@@ -81,18 +81,21 @@ describe("a binding's listener", () => {
     expect(await applied('late/b', '2')).toBe(true);
   });
 
-  test('that is called again after a late failure is blamed only for the version that it then gets', async () => {
-    captureWarnings();
+  test('that fails only when it is called again causes a warning, and no rejection', async () => {
+    const warnings = captureWarnings();
     const binding = program().config.bind('again', '', z.record(z.string(), z.string()));
     const calls: { resolve(value: unknown): void; reject(error: Error): void }[] = [];
     binding.onChange(() => new Promise((resolve, reject) => calls.push({ resolve, reject })));
     await binding.ready();
-    for (const [key, value] of ['b1', 'a1', 'a2']) expect(await applied(`again/${key}`, `${value}`)).toBe(true);
-    for (const call of [calls[0], calls[2]]) call?.resolve(undefined);
-    calls[1]?.reject(new Error('of version 1'));
-    (await until('it is called again', () => calls[3])).reject(new Error('of version 2'));
-    await until('a is rejected', async () => (await refusal('again/a'))?.endsWith('of version 2'));
-    expect(await refusal('again/b')).toBe('');
+    for (const [key, value] of ['a1', 'a2']) expect(await applied(`again/${key}`, `${value}`)).toBe(true);
+    for (const call of [calls[1], calls[0]]) call?.resolve(undefined);
+    (await until('it is called again', () => calls[2])).reject(new Error('EADDRINUSE'));
+    await until('it warns', () => warnings.some((each) => each.includes('EADDRINUSE')));
+    // The report of this rejection would include the other.
+    expect(await applied('again/b', '1')).toBe(true);
+    calls[3]?.reject(new Error('of b'));
+    await until('b is rejected', async () => (await refusal('again/b'))?.endsWith('of b'));
+    expect(await refusal('again/a')).toBe('');
   });
 
   test('that rejects a referenced secret blames that, without quoting it', async () => {

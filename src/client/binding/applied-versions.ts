@@ -12,7 +12,7 @@ interface Change {
 type Named = ReadonlyMap<string, ConfigDocument>;
 
 /** The documents and referenced secrets behind one value. */
-export interface Sources {
+interface Sources {
   readonly documents: Named;
   readonly secrets: Named;
 }
@@ -28,10 +28,6 @@ export class AppliedVersions {
     );
   }
 
-  get current(): Sources {
-    return this.sources;
-  }
-
   /** Records the documents and referenced secrets of a new value. Returns the names of those with new content. */
   update(documents: Iterable<ConfigDocument>, secrets: Iterable<ConfigDocument>): string[] {
     const before = this.sources;
@@ -42,7 +38,7 @@ export class AppliedVersions {
   }
 
   /** Returns the names of the documents whose content differs from that behind an earlier value. */
-  changedSince(before: Sources): string[] {
+  private changedSince(before: Sources): string[] {
     const { documents, secrets } = this.sources;
     return [
       ...changedNames(before.documents, documents),

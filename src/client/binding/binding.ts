@@ -20,7 +20,7 @@ import { warn } from '../warnings.js';
 import type { ConfigEvent } from '../watch/events.js';
 import type { WatchSource } from '../watch/resumable-watch.js';
 import { staleMsOf, warnAboutStop } from '../watch/stalls.js';
-import { AppliedVersions, type Sources } from './applied-versions.js';
+import { AppliedVersions } from './applied-versions.js';
 import { type Difference, differences, freeze, type Validated } from './difference.js';
 import {
   type BindingScope,
@@ -105,7 +105,6 @@ type ProblemListener = (problem: BindingProblem | undefined) => void;
 interface Delivery<Value> {
   readonly change: BindingChange<Value>;
   readonly validated: Validated<Value>;
-  readonly sources: Sources;
   /** The documents that are blamed if the listener fails. */
   readonly names: readonly string[];
 }
@@ -248,7 +247,8 @@ export class ConfigBinding<Value> {
    * promise is also reported to the cluster as a rejection of that version, which stops a canary release.
    *
    * If its promise settles after that of a later call, the listener is called again with the current value, and with the
-   * overtaken one as `previous`. A program therefore ends on the newest value.
+   * overtaken one as `previous`. A program therefore ends on the newest value. If that repeat fails, the client only
+   * warns.
    * @example
    * settings.onChange(({ current, previous }) => console.log(`${previous.limit} is now ${current.limit}`));
    */
@@ -520,7 +520,7 @@ export class ConfigBinding<Value> {
     this.waiters.resolve(value);
     if (!before) return;
     const change = { current: value, previous: before.value, differences: found, revision: this.latestRevision };
-    this.changeListeners.notify({ change, validated: this.applied, sources: this.versions.current, names: changed });
+    this.changeListeners.notify({ change, validated: this.applied, names: changed });
   }
 
   private deliver(listener: ChangeListener<Value>, { change, names }: Delivery<Value>): Promise<unknown> | undefined {
@@ -532,15 +532,15 @@ export class ConfigBinding<Value> {
 
   /** Returns the change from the values of overtaken calls to the current one, unless they are equal. */
   private correctionOf(overtaken: readonly Delivery<Value>[]): Delivery<Value> | undefined {
-    const { applied, versions, latestRevision: revision } = this;
+    const { applied, latestRevision: revision } = this;
     const last = overtaken.at(-1);
     if (!applied || !last) return undefined;
     const all = overtaken.flatMap(({ validated }) => differences(validated, applied, true));
     const found = [...new Map(all.map((each) => [JSON.stringify(each.path), each])).values()];
     if (found.length === 0) return undefined;
     const change = { current: applied.value, previous: last.validated.value, differences: found, revision };
-    const names = overtaken.flatMap(({ sources }) => versions.changedSince(sources));
-    return { change, validated: applied, sources: versions.current, names };
+    // A version is judged by its first delivery. A repeat may fail only because that one succeeded, as with EADDRINUSE.
+    return { change, validated: applied, names: [] };
   }
 
   private notifyProblem(): void {

@@ -1,9 +1,10 @@
 /** Runs a bulk writer's callbacks. They decide what becomes of a write, so their failures go to the caller of `flush()`. */
 import { AsyncLocalStorage } from 'node:async_hooks';
+import { setLongTimeout } from '../../base/async/timers.js';
 import { QuorateError } from '../../base/errors.js';
 import type { Log } from '../../base/log.js';
 import { invoke, isThenable } from '../callbacks.js';
-import { type ReadyOptions, Waiters } from '../waiters.js';
+import { Waiters } from '../waiters.js';
 
 type CallbackName = 'onRefused' | 'onAcknowledged';
 
@@ -39,16 +40,26 @@ export class BulkCallbacks {
   }
 
   /**
-   * Waits for the callbacks that are running now, or until something else ends the writer.
+   * Waits for the callbacks that are running now, or until something else ends the writer. The timeout is for callbacks
+   * that hang, so each of these that settles restarts it.
    * @throws the first failure since the last call, or QuorateError DEADLINE_EXCEEDED or CANCELLED
    */
-  async settled(options: ReadyOptions): Promise<void> {
+  async settled(signal: AbortSignal | undefined, timeoutMs: number): Promise<void> {
     if (this.pending.size > 0) {
       const waiters = new Waiters<void>();
       this.waiting.add(waiters);
-      void Promise.all(this.pending).then(() => waiters.resolve());
+      const startTimer = () =>
+        setLongTimeout(() => waiters.reject(new QuorateError('DEADLINE_EXCEEDED', timeoutText(timeoutMs))), timeoutMs);
+      let timer = startTimer();
+      let remaining = this.pending.size;
+      const onSettled = (): void => {
+        timer.cancel();
+        if (--remaining === 0) waiters.resolve();
+        else if (!waiters.isEmpty) timer = startTimer();
+      };
+      for (const callback of this.pending) void callback.then(onSettled);
       try {
-        await waiters.add(options, timeoutText);
+        await waiters.add({ signal });
       } catch (error) {
         // A known failure says more than a timeout.
         if (!this.failure || !(error instanceof QuorateError) || error.reason !== 'DEADLINE_EXCEEDED') {
@@ -56,6 +67,8 @@ export class BulkCallbacks {
           this.warnIfUnreportable();
           throw error;
         }
+      } finally {
+        timer.cancel();
       }
       this.waiting.delete(waiters);
     }

@@ -125,8 +125,8 @@ export class BulkWriter implements Closable {
   }
 
   /**
-   * Waits until all written operations are committed or rejected, and then up to `timeoutMs` for the promises of
-   * `onRefused` and `onAcknowledged`. The signal ends only this wait.
+   * Waits until all written operations are committed or rejected, and then for the promises of `onRefused` and
+   * `onAcknowledged`, as long as one settles every `timeoutMs`. The signal ends only this wait.
    * @throws QuorateError The first rejection since the last flush, unless `onRefused` is set. If the writer itself has
    * failed, throws that error, and the outcome of unacknowledged operations is unknown.
    * @throws The first error of `onRefused` or `onAcknowledged` since the last flush.
@@ -145,7 +145,7 @@ export class BulkWriter implements Closable {
     this.unreportedRejection = undefined;
     if (unreportedRejection !== undefined) throw unreportedRejection;
     const { flushed } = this;
-    if (!isInCallback) await this.callbacks.settled({ signal: options?.signal, timeoutMs: this.timeoutMs });
+    if (!isInCallback) await this.callbacks.settled(options?.signal, this.timeoutMs);
     return flushed;
   }
 

@@ -52,7 +52,6 @@ export class LiveView<Item extends { readonly revision: number }, Changes extend
   );
   private readonly waiters = new Waiters<void>();
   private state: 'loading' | 'live' | 'closed' = 'loading';
-  private lastChange: ViewChange<Item> | undefined;
   private latestRevision = 0;
   private failure: QuorateError | undefined;
   /** When `current` was last known to be up to date, by performance.now(). */
@@ -143,7 +142,7 @@ export class LiveView<Item extends { readonly revision: number }, Changes extend
   /**
    * Calls the listener after every change of `current`. Returns a function that removes the listener. The listener is not
    * awaited, and the client warns if it throws or rejects. If its promise settles after that of a later call, it is called
-   * again with the items that have changed since, or else with the last change, so it must tolerate a repeat.
+   * again with those of its items that have changed since. If none has, `updated` and `removed` are both empty.
    */
   onChange(listener: (change: ViewChange<Item>) => void): () => void {
     return this.listeners.add(listener);
@@ -206,17 +205,15 @@ export class LiveView<Item extends { readonly revision: number }, Changes extend
 
   private notify(revision: number, updated: readonly Item[], removed: readonly Item[]): void {
     if (updated.length === 0 && removed.length === 0) return;
-    this.lastChange = { revision, updated, removed };
-    this.listeners.notify(this.lastChange);
+    this.listeners.notify({ revision, updated, removed });
   }
 
-  /** Corrects the items that have changed since. Without any, it repeats the last change, for listeners that read `current`. */
-  private currentStateOf(changes: readonly ViewChange<Item>[]): ViewChange<Item> | undefined {
+  /** Corrects the items that have changed since. Without any, the change is empty, for listeners that read `current`. */
+  private currentStateOf(changes: readonly ViewChange<Item>[]): ViewChange<Item> {
     const items = changes.flatMap(({ updated, removed }) => [
       ...updated.filter((item) => this.items.get(this.model.keyOf(item)) !== item),
       ...removed.filter((item) => this.items.has(this.model.keyOf(item))),
     ]);
-    if (items.length === 0) return this.lastChange;
     const delivered = [...new Map(items.map((item) => [this.model.keyOf(item), item]))];
     return {
       revision: this.latestRevision,
