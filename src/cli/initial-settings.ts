@@ -1,6 +1,6 @@
 /** Generates the initial settings from the package's cluster.yml, and keeps its comments. */
 
-import { readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync, statSync, writeFileSync } from 'node:fs';
 import { readdir } from 'node:fs/promises';
 import path from 'node:path';
 import { parseDocument } from 'yaml';
@@ -35,6 +35,9 @@ export function settingsText({ cluster, members, port }: InitialSettings, data?:
   return document.toString();
 }
 
+/** Larger YAML files, such as a package manager's lock file, take seconds to parse and describe no cluster. */
+const maxSettingsBytes = 64 * 1024;
+
 /**
  * Returns a data directory named after the file, if another cluster in its folder uses the default one. A file with the
  * same ports describes the same cluster, whose data must stay in use.
@@ -43,6 +46,8 @@ export async function separateDataFor(file: string, { port }: InitialSettings): 
   const { dir: folder, name } = path.parse(path.resolve(file));
   const usesDefault = (other: string): boolean => {
     try {
+      const stats = statSync(path.join(folder, other));
+      if (!stats.isFile() || stats.size > maxSettingsBytes) return false;
       const { directory, members } = loadSettings(path.join(folder, other));
       const isSameCluster = members.some(({ clientAddress }) => clientAddress.endsWith(`:${port}`));
       return directory === path.join(folder, 'data') && !isSameCluster;

@@ -1,6 +1,6 @@
 /** Behavior common to all commands, and the operator commands. */
 import { execFile, execSync } from 'node:child_process';
-import { cpSync, readFileSync, statSync, symlinkSync, truncateSync } from 'node:fs';
+import { cpSync, readFileSync, statSync, symlinkSync, truncateSync, writeFileSync } from 'node:fs';
 import { promisify } from 'node:util';
 import { describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
@@ -108,6 +108,17 @@ describe('settings', () => {
     expect((await quorate('init --port 9000 --settings other.yml')).output).toContain('its data in data-other');
     const dataOf = (file: string) => parse(readFileSync(file, 'utf8')).data;
     expect([dataOf('again.yml'), dataOf('other.yml')]).toEqual([dataOf('old.yml'), 'data-other']);
+  });
+
+  it('are not read by init if they exceed 64 KiB', async () => {
+    await quorate('init --settings large.yml');
+    const settings = readFileSync('large.yml');
+    const padTo = (bytes: number) =>
+      writeFileSync('large.yml', Buffer.concat([settings, Buffer.alloc(bytes - settings.length, '#')]));
+    padTo(64 * 1024);
+    expect((await quorate('init --port 9000 --settings a.yml')).output).toContain('its data in data-a');
+    padTo(64 * 1024 + 1);
+    expect((await quorate('init --port 9010 --settings b.yml')).output).not.toContain('its data');
   });
 });
 
