@@ -55,6 +55,13 @@ func (e *endpoint) known() []netip.Addr {
 	return e.addresses
 }
 
+// isLocal reports whether the endpoint is known to lead to this host's loopback interface.
+func (e *endpoint) isLocal() bool {
+	isLocal := func(ip netip.Addr) bool { return ip.IsLoopback() || ip.IsUnspecified() }
+	host := e.url.Hostname()
+	return host == "" || isLoopback(host) || isLocal(ipOf(host)) || slices.ContainsFunc(e.known(), isLocal)
+}
+
 // skip moves on to the next address, unless another request already has.
 func (e *endpoint) skip(failed netip.Addr) {
 	e.mu.Lock()

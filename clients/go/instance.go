@@ -70,6 +70,17 @@ func isValidAddress(address string) bool {
 	return strings.Trim(host, "0123456789.") != "" && hostName.MatchString(host)
 }
 
+// ipOf returns the zero address for a name.
+func ipOf(address string) netip.Addr {
+	ip, _ := netip.ParseAddr(strings.TrimSuffix(bracketed.ReplaceAllString(address, "$1"), "."))
+	return ip.Unmap()
+}
+
+// isLoopback returns true for a loopback address, and for localhost and the names below it.
+func isLoopback(address string) bool {
+	return ipOf(address).IsLoopback() || strings.HasSuffix("."+strings.ToLower(strings.TrimSuffix(address, ".")), ".localhost")
+}
+
 func checkName(name string) error {
 	if !strings.Contains(name, "/") || len(name) > 1024 {
 		return fmt.Errorf(`%.100q must have the form "namespace/name"`, name)

@@ -27,3 +27,17 @@ func TestAnIPv6AddressGetsOnePairOfBrackets(t *testing.T) {
 		}
 	}
 }
+
+func TestWildcardAndLoopbackAddressesAreRecognized(t *testing.T) {
+	for want, addresses := range map[[2]bool]string{
+		{true, false}:  `0.0.0.0 :: [::] 0:0:0:0:0:0:0:0 ::ffff:0.0.0.0`,
+		{false, true}:  `127.0.0.1 127.8.9.1 ::1 [::1] ::ffff:127.0.0.1 localhost LocalHost. web.localhost`,
+		{false, false}: `10.0.0.0 fd77::1 127.example.com notlocalhost localhost.example.com`,
+	} {
+		for _, address := range strings.Fields(addresses) {
+			if got := [2]bool{ipOf(address).IsUnspecified(), isLoopback(address)}; got != want {
+				t.Errorf("%q: got %v", address, got)
+			}
+		}
+	}
+}

@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"math/rand/v2"
 	"net/http"
+	"slices"
 	"time"
 )
 
@@ -22,6 +23,9 @@ const (
 	// How long a shutdown retries while no member serves it. This covers an election, or two unresponsive members.
 	failoverWait = 7 * time.Second
 )
+
+const unreachableAdvice = "so consumers on other hosts would connect to themselves; " +
+	"register an address that they can reach, for example with QUORATE_ADDRESS"
 
 type registration struct {
 	transport              *transport
@@ -59,6 +63,8 @@ func (c *Client) RegisterContext(ctx context.Context) error {
 	if !isValidAddress(c.me.Address) {
 		r.log.Warn("quorate: the address is not a host name or an IP address, so consumers may fail to connect; "+
 			"register only the host, without a scheme, port or path", "address", c.me.Address)
+	} else if ipOf(c.me.Address).IsUnspecified() {
+		r.log.Warn("quorate: the address is a wildcard address, "+unreachableAdvice, "address", c.me.Address)
 	}
 	go r.run(running, requests, settle)
 	c.process.outage.await(ctx, settled.Done())
@@ -76,8 +82,17 @@ func (r *registration) run(running, requests context.Context, settle context.Can
 		if running.Err() != nil {
 			return
 		}
+		r.checkLoopback()
 		pause = r.retries.note(err, heartbeat)
 		settle()
+	}
+}
+
+// checkLoopback runs after a request, which has resolved the name of an endpoint.
+func (r *registration) checkLoopback() {
+	t, address := r.transport, r.instance.Address
+	if !t.hasCheckedLoopback.Swap(true) && isLoopback(address) && !slices.ContainsFunc(t.endpoints, (*endpoint).isLocal) {
+		r.log.Warn("quorate: the address is on loopback but the cluster is not, "+unreachableAdvice, "address", address)
 	}
 }
 

@@ -60,14 +60,15 @@ type channel struct {
 
 // A transport sends requests to /api/v1, and fails over between members.
 type transport struct {
-	polls, control *channel
-	endpoints      []*endpoint
-	current        atomic.Int64
-	lifetime       context.Context // Ends the lookups.
-	end            context.CancelFunc
-	tokenFile      string
-	token          atomic.Value
-	cluster        atomic.Value // The identity that a member last reported. Members before 0.6.0 report none.
+	polls, control     *channel
+	endpoints          []*endpoint
+	current            atomic.Int64
+	lifetime           context.Context // Ends the lookups.
+	end                context.CancelFunc
+	tokenFile          string
+	token              atomic.Value
+	hasCheckedLoopback atomic.Bool
+	cluster            atomic.Value // The identity that a member last reported. Members before 0.6.0 report none.
 }
 
 func newTransport(config Config) (*transport, error) {

@@ -44,7 +44,7 @@ export function instanceData(
   const checks = checksOf(options);
   return {
     ...name,
-    id: options.id ?? `${host.replaceAll(/[^A-Za-z0-9.]+/g, '-').replace(/^-+/, '')}-${port}`,
+    id: options.id ?? `${host.replaceAll(/[^A-Za-z0-9.]+/g, '-')}-${port}`.replace(/^-+/, ''),
     address: host,
     port,
     ...(options.portName && {

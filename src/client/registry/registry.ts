@@ -20,6 +20,7 @@ import { warnAboutUsage } from '../warnings.js';
 import type { RegistryChangesEvent, RegistryEvent, WatchOptions } from '../watch/events.js';
 import { LiveView, type ViewOptions, type ViewSource } from '../watch/view.js';
 import { Watch } from '../watch/watch.js';
+import { AddressWarnings } from './address-warnings.js';
 import { CachedSource } from './cached-source.js';
 import { type Drained, type DrainOptions, drain } from './drain.js';
 import { FirstList } from './first-list.js';
@@ -165,12 +166,14 @@ export class RegistryClient {
   private readonly keepAlives: KeepAlives;
   private readonly streams: StreamPool;
   private readonly cache: InstanceCache | undefined;
+  private readonly addressWarnings: AddressWarnings;
   private readonly registrations = new Set<Registration>();
   private subscriberPrefix: string | undefined;
   private subscribers = 0;
 
   /** @internal Created by `connect()`. */
   constructor(private readonly connection: Connection) {
+    this.addressWarnings = new AddressWarnings(connection.ring.log, connection.ring.origin.endpoints);
     this.keepAlives = new KeepAlives(connection);
     this.streams = new StreamPool(connection, () => this.nextSubscriber());
     this.cache = connection.cacheDir === undefined ? undefined : new InstanceCache(connection.cacheDir, connection);
@@ -211,6 +214,7 @@ export class RegistryClient {
       requestId: this.connection.nextRequestId(),
     };
     warnAboutInstance(this.connection.ring.log, instance);
+    this.addressWarnings.check(instance);
     return this.connection.unary(procedures.register, request, options);
   }
 

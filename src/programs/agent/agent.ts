@@ -5,10 +5,12 @@ import path from 'node:path';
 import { finished } from 'node:stream/promises';
 import { ExitCode, FatalError } from '../../base/errors.js';
 import type { Log } from '../../base/log.js';
+import { isLoopbackAddress } from '../../base/registry/host.js';
 import { type Address, formatAddress, isUnspecified } from '../../base/settings/address.js';
 import { notifyReady } from '../../base/system/service-manager.js';
 import { onFirstTerminationSignal } from '../../base/system/termination-signals.js';
 import { errorCode, errorMessage } from '../../base/thrown.js';
+import { isAnyLocal } from '../../client/registry/address-warnings.js';
 import type { Servers } from '../../terminal/call.js';
 import { ApiServices, type ApiWrite } from './api-services.js';
 import { ClusterDns } from './cluster-dns.js';
@@ -66,6 +68,7 @@ export async function runAgent(options: AgentOptions, log: Log): Promise<void> {
     log.info({ http: formatAddress(http), dns: dns && formatAddress(dns) }, 'the agent is ready');
     await notifyReady(`serving the node ${host.node}`, log);
   };
+  if (isLoopbackAddress(host.address)) void warnIfClusterIsRemote(options, log);
   let definitions = load(options, log);
   await cache.load();
   const recursors = new Recursors(log);
@@ -154,6 +157,15 @@ export async function runAgent(options: AgentOptions, log: Log): Promise<void> {
     credentials.close();
     await cache.flush();
   }
+}
+
+async function warnIfClusterIsRemote({ host: { address }, cluster }: AgentOptions, log: Log): Promise<void> {
+  if (await isAnyLocal(cluster.endpoints)) return;
+  log.warn(
+    { address },
+    'the address is on loopback but the cluster is not, so consumers on other hosts would connect to themselves; ' +
+      'set --address to one that they can reach',
+  );
 }
 
 /** Agents that share a directory, or one that moves to another cluster, must not get each other's responses. */

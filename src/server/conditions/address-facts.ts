@@ -1,9 +1,9 @@
-/** Finds the instances with an invalid address. It keeps only those, so it needs no service index in memory. */
+/** Finds the instances with an invalid or wildcard address. It keeps only those, so it needs no service index in memory. */
 import { within } from '../../base/async/timers.js';
 import type { AddressFacts } from '../../base/conditions/instances.js';
 import type { Key } from '../../base/ids.js';
 import { parseObject } from '../../base/json/json-object.js';
-import { isValidAddress } from '../../base/registry/host.js';
+import { isValidAddress, isWildcardAddress } from '../../base/registry/host.js';
 import { need } from '../../core/model/grant.js';
 import type { KeyVersion } from '../../core/model/key-version.js';
 import type { Permissions } from '../../core/model/permissions.js';
@@ -56,7 +56,8 @@ export class InvalidAddresses implements InstanceSubscriber {
   onInstance({ key, value }: KeyVersion): void {
     // Some protocols allow an instance without an address.
     const address = parseObject(value)?.address;
-    if (typeof address === 'string' && address !== '' && !isValidAddress(address)) this.addresses.set(key, address);
+    if (typeof address === 'string' && address !== '' && (!isValidAddress(address) || isWildcardAddress(address)))
+      this.addresses.set(key, address);
     else this.addresses.delete(key);
   }
 

@@ -2,6 +2,7 @@
 import { applies } from './exceptions.js';
 import { type LibraryName, libraries, libraryNames } from './libraries.js';
 import type { Scenario } from './scenario.js';
+import { addresses } from './scenarios/addresses.js';
 import { caches } from './scenarios/caches.js';
 import { connecting } from './scenarios/connecting.js';
 import { counts } from './scenarios/counts.js';
@@ -15,6 +16,7 @@ import { startup } from './scenarios/startup.js';
 
 export const scenarios = {
   connecting,
+  addresses,
   registration,
   discovery,
   documents,

@@ -5,6 +5,7 @@ import { networkInterfaces } from 'node:os';
 import { afterAll, beforeAll, describe, expect, it, onTestFailed, onTestFinished } from 'vitest';
 import { TestAgent } from '../../support/agent.js';
 import { TestCluster } from '../../support/cluster.js';
+import { start } from '../../support/command.js';
 import { freePort } from '../../support/ports.js';
 import { until } from '../../support/until.js';
 
@@ -89,6 +90,14 @@ describe.skipIf(!hasIpv6)('on an IPv6 host', () => {
   it.each(['0.0.0.0', '[::]'])('warns if DNS listens on %s', async (host) => {
     const agent = await (await prepare('wildcard', '--dns', `${host}:${await freePort()}`)).start();
     expect(agent.output).toMatch(/DNS listens on a wildcard address.*set --dns to the address that clients use/);
+  });
+
+  it.each(['0.0.0.0', '[::]'])('the CLI and doctor warn about an instance at %s', async (host) => {
+    const service = `prod/web${host.length}`;
+    const registered = await start(cluster, 'service', 'register', service, `${host}:80`, '--detach', '--yes').ended();
+    expect(registered).toMatchObject({ code: 0, errors: expect.stringContaining('is a wildcard address') });
+    const { output } = await start(cluster, 'doctor').ended();
+    expect(output.replace(/\s+/g, ' ')).toContain(`1 instance of ${service} has a wildcard address`);
   });
 
   it('lets http.hosts allow the pages of an IPv6 address', async () => {

@@ -76,6 +76,10 @@ class Channel:
         """Sends a conditional GET. `read` also gets a hint to add to a rejection."""
         return self._run(_Request("GET", path, b"", etag), read, 0, math.inf)
 
+    @property
+    def members(self) -> Members:
+        return self._members
+
     def interrupt(self) -> None:
         """Makes the request in progress fail. Any thread may call this."""
         self.is_interrupted = True

@@ -48,6 +48,24 @@ def is_valid_address(address: str) -> bool:
     return True
 
 
+def is_wildcard(address: str) -> bool:
+    return bool((ip := _ip_of(address)) and ip.is_unspecified)
+
+
+def is_loopback(address: str) -> bool:
+    """Returns True for a loopback address, and for localhost and the names below it."""
+    ip = _ip_of(address)
+    return ip.is_loopback if ip else f".{address.lower().removesuffix('.')}".endswith(".localhost")
+
+
+def _ip_of(address: str) -> ipaddress.IPv4Address | ipaddress.IPv6Address | None:
+    try:
+        ip = ipaddress.ip_address(address.strip("[]").removesuffix("."))
+    except ValueError:
+        return None
+    return (ip.ipv4_mapped or ip) if isinstance(ip, ipaddress.IPv6Address) else ip
+
+
 def check_name(name: str) -> str:
     if not re.fullmatch(r"[^/]+/.+", name) or len(name) > 1024:
         raise ValueError(f'{name!r:.100} must have the form "namespace/name"')

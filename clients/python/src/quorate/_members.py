@@ -14,6 +14,7 @@ from typing import Any, NamedTuple
 from urllib.parse import SplitResult, urlsplit
 
 from ._errors import NoQuorum, QuorateError
+from ._instance import is_loopback, is_wildcard
 from ._tls import TlsFiles
 
 # The retries of an endpoint before each one that has never responded, and the time in which they must start.
@@ -37,6 +38,9 @@ class Members:
         if not self._urls:
             raise ValueError("at least one endpoint is required")
         self.endpoints = sorted({_authority_of(each) for each in self._urls})
+        # True once an endpoint is known to lead to this host's loopback interface.
+        self.is_local = any(_is_local(each.hostname or "") for each in self._urls)
+        self.has_checked_loopback = False
         # The identity that a member has last sent, or "".
         self.cluster = ""
         self._tls = tls
@@ -123,6 +127,7 @@ class Members:
             found = socket.getaddrinfo(url.hostname, _port_of(url), type=socket.SOCK_STREAM)
         except (OSError, UnicodeError) as error:
             return [Target(url, socket.AF_UNSPEC, str(error))]
+        self.is_local |= any(_is_local(str(each[4][0])) for each in found)
         # The order is random, but the same every time, so that a request tries all addresses before it repeats one.
         return sorted({Target(url, each[0], each[4]) for each in found}, key=lambda each: hash((self._salt, each)))
 
@@ -187,6 +192,10 @@ class Round:
     def error(self) -> QuorateError:
         message = "; ".join(sorted(self.failures.values())) or "timed out: no member has responded"
         return QuorateError(message, reason="UNREACHABLE")
+
+
+def _is_local(host: str) -> bool:
+    return is_loopback(host) or is_wildcard(host)
 
 
 def _port_of(url: SplitResult) -> int:

@@ -10,7 +10,7 @@ from urllib.parse import quote
 
 from ._channel import TIMEOUT_SECONDS, Channel
 from ._errors import QuorateError, Retries, failure_of, log
-from ._instance import Instance, check_name, is_valid_address
+from ._instance import Instance, check_name, is_loopback, is_valid_address, is_wildcard
 from ._process import RECHECK_SECONDS
 from ._threads import Task
 
@@ -59,6 +59,8 @@ class Registration:
                 self._name,
                 instance.address,
             )
+        elif is_wildcard(instance.address) and not lease:
+            self._warn_unreachable("is a wildcard address")
         if instance.weight == 0 and not lease:
             log.warning(
                 "%s: the weight is 0, which selects the default of 100; to stop an instance's traffic, drain it",
@@ -120,6 +122,23 @@ class Registration:
                 if not self._is_stopped.is_set():
                     pause = self._retries.failed(error)
                 self._is_settled.set()
+            self._check_loopback()
+
+    def _check_loopback(self) -> None:
+        """Runs after a request, which has resolved the name of an endpoint."""
+        members = self._channel.members
+        if not members.has_checked_loopback and not members.is_local and is_loopback(self._instance.address):
+            self._warn_unreachable("is on loopback but the cluster is not")
+        members.has_checked_loopback = True
+
+    def _warn_unreachable(self, problem: str) -> None:
+        log.warning(
+            '%s: the address "%s" %s, so consumers on other hosts would connect to themselves; '
+            "register an address that they can reach, for example with QUORATE_ADDRESS",
+            self._name,
+            self._instance.address,
+            problem,
+        )
 
     def _step(self) -> None:
         if self._lease:

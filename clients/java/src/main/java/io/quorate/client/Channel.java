@@ -56,7 +56,7 @@ final class Channel {
     static final Timeouts DEFAULT = new Timeouts(TIMEOUT_MS, TIMEOUT_MS);
   }
 
-  private final Members members;
+  final Members members;
   private final Consumer<Target> onFailover;
   private final ReentrantLock turn = new ReentrantLock(true);
   private final Spares spares;

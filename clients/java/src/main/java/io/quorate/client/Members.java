@@ -56,6 +56,9 @@ final class Members {
   private volatile URI bypassed;
   private final TlsFiles tlsFiles;
   private final SSLSocketFactory tls;
+  /** True once an endpoint is known to lead to this host's loopback interface. */
+  volatile boolean isLocal;
+  volatile boolean hasCheckedLoopback;
   volatile String token;
   /** The cluster's identity, or null until a member has sent it. */
   volatile String cluster;
@@ -65,6 +68,7 @@ final class Members {
     boolean isSecure = context != null || settings.get("QUORATE_CACERT") != null || list.contains("https://");
     endpoints = Stream.of(list.strip().split("[,\\s]+"))
         .map(each -> parseEndpoint(each.contains("://") ? each : (isSecure ? "https://" : "http://") + each)).toList();
+    isLocal = endpoints.stream().map(URI::getHost).anyMatch(host -> Hosts.isLoopback(host) || Hosts.isWildcard(host));
     index = ThreadLocalRandom.current().nextInt(endpoints.size());
     tokenFile = settings.get("QUORATE_TOKEN_FILE");
     token = settings.get("QUORATE_TOKEN");
@@ -98,6 +102,8 @@ final class Members {
         Stream.of(InetAddress.getAllByName(uri.getHost())).distinct()
             .sorted(Comparator.comparingInt(each -> each.hashCode() * salt))
             .forEach(each -> targets.add(new Target(uri, each)));
+        isLocal |= targets.stream().map(Target::address)
+            .anyMatch(each -> each.isLoopbackAddress() || each.isAnyLocalAddress());
       } catch (UnknownHostException e) {
         targets.add(new Target(uri, null));
       }

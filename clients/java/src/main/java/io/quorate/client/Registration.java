@@ -63,6 +63,8 @@ final class Registration {
     if (!instance.hasValidAddress()) {
       LOG.log(Level.WARNING, name + ": the address \"" + instance.address() + "\" is not a host name or an IP address, "
           + "so consumers may fail to connect; register only the host, without a scheme, port or path");
+    } else if (Hosts.isWildcard(instance.address())) {
+      warnUnreachable("is a wildcard address");
     }
     if (instance.weight() == 0) {
       LOG.log(Level.WARNING, name + ": the weight is 0, which selects the default of 100; "
@@ -104,6 +106,21 @@ final class Registration {
     }
   }
 
+  /** Runs after a request, which has resolved the name of an endpoint. */
+  private void checkLoopback() {
+    Members members = channel.members;
+    if (!members.hasCheckedLoopback && !members.isLocal && Hosts.isLoopback(instance.address())) {
+      warnUnreachable("is on loopback but the cluster is not");
+    }
+    members.hasCheckedLoopback = true;
+  }
+
+  private void warnUnreachable(String problem) {
+    LOG.log(Level.WARNING, name + ": the address \"" + instance.address() + "\" " + problem + ", so consumers on other "
+        + "hosts would connect to themselves; register an address that they can reach, for example with "
+        + "QUORATE_ADDRESS");
+  }
+
   private void run() {
     try {
       for (long pauseMs = 0; !stopped.await(pauseMs, TimeUnit.MILLISECONDS); ) {
@@ -116,6 +133,7 @@ final class Registration {
         } catch (RuntimeException | VirtualMachineError e) {
           pauseMs = retries.failedUnexpectedly(e);
         }
+        checkLoopback();
         hasTried = true;
         outage.wake();
       }
