@@ -116,7 +116,7 @@ export const counts: readonly Scenario[] = [
         response.writeHead(200, { 'content-type': 'application/json' });
         response.end('{"documents":[],"services":[]}');
       });
-      await expectSoon(() => assert(polls > 2));
+      await expectSoon(() => assert.ok(polls > 2, 'too few polls'));
       await program.call(s.db);
       await expectSoon(() => assert.equal(s.member.counts.calls, 1));
       assert.equal(s.member.takeOutcomes(), undefined);
