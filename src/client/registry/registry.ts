@@ -173,7 +173,7 @@ export class RegistryClient {
 
   /** @internal Created by `connect()`. */
   constructor(private readonly connection: Connection) {
-    this.addressWarnings = new AddressWarnings(connection.ring.log, connection.ring.origin.endpoints);
+    this.addressWarnings = new AddressWarnings(connection.ring.log, connection.ring.origin.endpoints ?? []);
     this.keepAlives = new KeepAlives(connection);
     this.streams = new StreamPool(connection, () => this.nextSubscriber());
     this.cache = connection.cacheDir === undefined ? undefined : new InstanceCache(connection.cacheDir, connection);
