@@ -1,5 +1,4 @@
 /** Registered instances that consumers cannot use as they are. */
-import { isWildcardAddress } from '../registry/host.js';
 import type { Occurrence } from './condition.js';
 import { counted, namesText } from './text.js';
 
@@ -7,7 +6,7 @@ import { counted, namesText } from './text.js';
 export interface AddressFacts {
   readonly namespace: string;
   readonly service: string;
-  readonly instances: readonly { readonly id: string; readonly address: string }[];
+  readonly instances: readonly { readonly id: string; readonly address: string; readonly isWildcard?: boolean }[];
 }
 
 /** A mistake in a shared template can affect every service and instance. */
@@ -33,7 +32,7 @@ export function invalidAddresses(services: readonly AddressFacts[]): Occurrence[
     const which = `${counted(instances.length, 'instance')} of ${subject} ${instances.length === 1 ? 'has' : 'have'}`;
     const names = namesText(instances.map(({ id, address }) => `${id} (${JSON.stringify(address)})`));
     const found = problems.filter(({ isWildcard }) =>
-      instances.some(({ address }) => isWildcardAddress(address) === isWildcard),
+      instances.some((each) => Boolean(each.isWildcard) === isWildcard),
     );
     return {
       subject,

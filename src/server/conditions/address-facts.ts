@@ -46,7 +46,7 @@ export class InvalidAddresses implements InstanceSubscriber {
       const { namespace, service, instance: id } = name;
       const facts = services.get(`${namespace}/${service}`) ?? { namespace, service, instances: [] };
       services.set(`${namespace}/${service}`, facts);
-      facts.instances.push({ id, address });
+      facts.instances.push({ id, address, isWildcard: isWildcardAddress(address) });
     }
     return [...services.values()].filter(({ namespace, service }) =>
       permissions.allows(need.service('read', namespace, service)),
