@@ -9,7 +9,7 @@ import http, {
   type OutgoingHttpHeaders,
 } from 'node:http';
 import https from 'node:https';
-import { isIP, type LookupFunction } from 'node:net';
+import { isIP } from 'node:net';
 import { text as readText } from 'node:stream/consumers';
 import { finished } from 'node:stream/promises';
 import { lineageHeader } from '../../base/lineage.js';
@@ -18,9 +18,9 @@ import { errorMessage } from '../../base/thrown.js';
 import { Failback } from '../../client/connection/failback.js';
 import { otherClusterText } from '../../client/connection/known-cluster.js';
 import type { TlsOptions } from '../../client/connection/tls.js';
-import { lookupWithFallback } from '../../terminal/connect/lookup.js';
 import { agentHeaders, agentPaths } from '../../wire/agent.js';
 import { LearnedAddresses, type LearnedOptions } from './learned-addresses.js';
+import { RotatingLookup } from './rotating-lookup.js';
 import { Spares } from './spares.js';
 import { TlsPool } from './tls-pool.js';
 
@@ -82,7 +82,7 @@ export class Members {
   private failures = 0;
   private addresses: readonly string[];
   private readonly pool: Pool;
-  private readonly lookups = new Map<string, LookupFunction>();
+  private readonly lookups = new Map<string, RotatingLookup>();
   private readonly inFlight = new Map<ClientRequest, string>();
   /** The members that have failed to respond to any request since the last successful heartbeat. */
   private readonly unresponsive = new Set<string>();
@@ -135,6 +135,7 @@ export class Members {
   /** Moves on to the next member, unless another request has already done so. */
   avoid(member: string): void {
     if (member !== this.current) return;
+    this.lookups.get(member)?.skip();
     this.current = this.after(member);
     this.recheckForeign();
     this.failback.start();
@@ -293,11 +294,11 @@ export class Members {
 
   private open(member: string, options: https.RequestOptions): ClientRequest {
     const { host = '', port } = parseAddress(member) ?? {};
-    const lookup = this.lookups.get(member) ?? lookupWithFallback();
-    this.lookups.set(member, lookup);
+    const name = this.lookups.get(member) ?? new RotatingLookup();
+    this.lookups.set(member, name);
     // SNI must not be an IP address (RFC 6066 §3). The certificate is still verified against the address.
     const servername = isIP(host) === 0 ? host : '';
-    return (this.tls ? https : http).request({ host, port, servername, lookup, ...options });
+    return (this.tls ? https : http).request({ host, port, servername, lookup: name.lookup, ...options });
   }
 
   put(path: string, headers: OutgoingHttpHeaders, body: Buffer | string, timeoutMs: number): Promise<Reply> {

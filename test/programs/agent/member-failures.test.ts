@@ -1,4 +1,5 @@
 /** Runs the agent's parts against fake members, which can fail one request at an exact moment. */
+import dns from 'node:dns';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer, type IncomingMessage } from 'node:http';
@@ -65,6 +66,28 @@ it('gives up a blocking query on a hung member that a DNS query, not a heartbeat
   await expect(members.put('internal/agent/dns', {}, '', 1)).rejects.toThrow('timed out');
   startSession(members);
   await expect(blocked).rejects.toThrow('stopped responding');
+});
+
+it('joins through a DNS name whose other addresses lead to members without a quorum', async () => {
+  const [hosts, port] = [['127.0.0.1', '127.0.0.2', '127.0.0.3'], await freePort()];
+  const found = hosts.map((address) => ({ address, family: 4 }));
+  let hasJoined = false;
+  for (const host of hosts) {
+    const server = createServer((_request, response) => {
+      if (host !== '127.0.0.3') return void response.writeHead(500, { connection: 'close' }).end('No cluster leader');
+      hasJoined = true;
+      response.end('{}');
+    });
+    await once(server.listen(port, host), 'listening');
+    onTestFinished(() => void server.close().closeAllConnections());
+  }
+  const { lookup } = dns;
+  onTestFinished(() => void Object.assign(dns, { lookup }));
+  Object.assign(dns, {
+    lookup: (_host: string, _options: object, done: (error: null, all: typeof found) => void) => done(null, found),
+  });
+  startSession(connectTo(`members.test:${port}`));
+  await until('the agent has joined', () => hasJoined);
 });
 
 it('returns to a load balancer from learned addresses that have never responded', async () => {
