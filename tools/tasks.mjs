@@ -182,7 +182,7 @@ const tasks = {
       ts('test/drills/outage/main.ts'),
     ],
     'lasting-faults': [
-      'Readers, writes, leases and `doctor` while a member cannot dial out, cannot be dialed, is frozen or has moved, and without a quorum; --events NAMES, --without NAMES, --leader, --release VERSION (6 min; needs root, nftables, Python, Go, Java 17 and Maven)',
+      'Readers, writes, leases and `doctor` while a member cannot dial out, cannot be dialed, has a thin link, is frozen or has moved, and without a quorum; --events NAMES, --without NAMES, --leader, --release VERSION (7 min; needs root, nftables, Python, Go, Java 17 and Maven)',
       {
         needs: ['root', 'iproute2', 'nftables', 'go', 'java', 'python'],
         reads: ['clients', 'examples/plain-grpc', ...adapters('consul', 'dns')],

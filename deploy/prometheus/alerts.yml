@@ -44,6 +44,17 @@ groups:
           summary: The cluster has a leader, but {{ $labels.instance }} cannot reach it.
           runbook_url: docs/operations/runbook.md#no-leader
 
+      # If all members are old, none is at fault. One without a leader has the alert above.
+      - alert: QuorateMemberBehind
+        expr: |
+          quorate_state_age_seconds > 10 and on (job) min by (job) (quorate_state_age_seconds) < 10
+          unless max_over_time(quorate_raft_has_leader[1m]) == 0
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} trails the leader by up to {{ $value | humanizeDuration }}."
+          runbook_url: docs/operations/runbook.md#member-behind
+
       # A rolling restart of five members causes up to five elections.
       - alert: QuorateFrequentElections
         expr: max by (job) (changes(quorate_raft_term[15m])) > 5

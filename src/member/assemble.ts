@@ -291,7 +291,7 @@ function apiSettings(context: MemberContext) {
     etcd,
     consul,
     dns: dnsSettings(context),
-    freshness: { electionMs: settings.raft.electionMs, ...stateAge(self.dataDirectory, context.downMs, context.log) },
+    freshness: stateAge(self.dataDirectory, context.downMs, context.log),
     eureka,
     apollo: settings.apollo,
     webhookTargets: settings.webhooks,

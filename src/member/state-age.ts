@@ -11,7 +11,7 @@ import { errorMessage } from '../base/thrown.js';
 import type { FreshnessOptions } from '../server/call/freshness.js';
 
 /** @param downMs the time since the data directory was last written */
-export function stateAge(directory: string, downMs: number, log: Log): Omit<FreshnessOptions, 'electionMs'> {
+export function stateAge(directory: string, downMs: number, log: Log): FreshnessOptions {
   const file = path.join(directory, 'stale-since');
   let staleSince: number | undefined;
   // Asynchronous, because a stalled disk may be the reason that there is no quorum.

@@ -6,7 +6,6 @@ import type { MemberId } from '../base/ids.js';
 import type { StateMachine } from '../core/machine/state-machine.js';
 import { Applier } from './applier.js';
 import { replicaBounds } from './bounds.js';
-import { CatchUpTracker } from './catch-up-tracker.js';
 import { Compactor } from './compactor.js';
 import { Consensus } from './consensus.js';
 import { createDrains } from './drains-setup.js';
@@ -80,7 +79,8 @@ export function createComponents(options: ReplicaOptions, loaded: StateMachine) 
   const faults = createFaults(options, alarms);
   // Request callbacks run inside the loop, where an exception would stop the member.
   const callbacks = faults.boundary('requests');
-  const takesWork = (): boolean => options.isReadyForWork?.() !== false && catchUp.isCurrent;
+  const isCurrent = (): boolean => !applier.installing && monitors.recency.isCurrent;
+  const takesWork = (): boolean => options.isReadyForWork?.() !== false && isCurrent();
   const monitors = new Monitors(options, {
     consensus,
     persister,
@@ -127,7 +127,6 @@ export function createComponents(options: ReplicaOptions, loaded: StateMachine) 
   });
   const proposals = writes.outcomes;
   const applier = new Applier(options, loaded, { persister, peers, proposals, trimmer, diskSpace, stages, faults });
-  const catchUp = new CatchUpTracker(options, { consensus, applier, monitors, reads });
   const subscribers = new Subscribers(now);
   const drains = createDrains(options, subscribers, peers, consensus);
   const level = (): number => machine().level;
@@ -207,7 +206,7 @@ export function createComponents(options: ReplicaOptions, loaded: StateMachine) 
     reads,
     writes,
     applier,
-    catchUp,
+    isCurrent,
     subscribers,
     drains,
     peerQueries,

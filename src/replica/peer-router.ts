@@ -25,7 +25,7 @@ interface Dependencies {
   readonly snapshots: Pick<SnapshotExchange, 'receive'>;
   readonly peers: Pick<Peers, 'onMessage' | 'propagate' | 'upgrade'>;
   readonly leaderDuties: Pick<LeaderDuties, 'onConnected'>;
-  readonly monitors: Pick<Monitors, 'isPaused' | 'onClock' | 'onReport' | 'onConnected' | 'onGone'>;
+  readonly monitors: Pick<Monitors, 'isPaused' | 'onClock' | 'onReport' | 'onConnected' | 'onGone' | 'recency'>;
   readonly slowAccepts: Pick<SlowAccepts, 'onMessage'>;
   readonly drains: Pick<Drains, 'onMessage' | 'onConnected' | 'onDisconnected'>;
   readonly peerQueries: Pick<PeerQueries, 'onMessage' | 'onConnected' | 'onDisconnected'>;
@@ -46,7 +46,11 @@ export class PeerRouter {
     await this.options.transport.start({
       onMessage: (message) => loop.attempt(() => this.onMessage(message)),
       // This event does not wake the main loop, because any resulting Raft output can wait for the next tick.
-      onSending: (peer) => loop.attempt(() => consensus.raft.peerSending(peer)),
+      onSending: (peer) =>
+        loop.attempt(() => {
+          consensus.raft.peerSending(peer);
+          monitors.recency.onSending(peer);
+        }),
       onConnected: (peer, status) => loop.attempt(() => this.onConnected(peer, status)),
       onDisconnected: (peer, refused) => loop.attempt(() => this.onDisconnected(peer, refused)),
       onSnapshot: (snapshot) => snapshots.receive(snapshot),
@@ -97,7 +101,10 @@ export class PeerRouter {
       default:
         if (monitors.isPaused) return;
         if (message.kind === 'forward') deps.writes.onForwarded(message);
-        else consensus.step(message);
+        else {
+          consensus.step(message);
+          monitors.recency.onMessage(message);
+        }
     }
     deps.loop.schedule();
   }

@@ -46,7 +46,7 @@ export class RaftDriver {
     const now = this.options.scheduler.now();
     writes.forward(now);
     peers.sendRequests(consensus.raft, applier.machine, now);
-    reads.requestReadIndex();
+    reads.requestReadIndex(now);
     while (consensus.raft.hasReady()) this.handleReady(consensus.ready());
     // A leader without new entries has only commit notices to send. If its own clients wait for a result, it responds to
     // them first, and persist() flushes the notices afterwards.

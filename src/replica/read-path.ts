@@ -20,7 +20,7 @@ const connectElections = 2;
 interface Dependencies {
   readonly loop: Pick<Loop, 'schedule' | 'stopped'>;
   readonly consensus: Pick<Consensus, 'raft' | 'status' | 'isRecovering'>;
-  readonly monitors: Pick<Monitors, 'hasSteppedAside'>;
+  readonly monitors: Pick<Monitors, 'hasSteppedAside' | 'recency'>;
   readonly callbacks: Boundary;
   reaches(member: MemberId): boolean;
   machine(): StateMachine;
@@ -31,7 +31,10 @@ export class ReadPath {
   private firstTickAt: number | undefined;
 
   constructor(
-    private readonly options: Pick<ReplicaOptions, 'incarnation' | 'scheduler' | 'electionTicks' | 'tickMs'>,
+    private readonly options: Pick<
+      ReplicaOptions,
+      'incarnation' | 'scheduler' | 'electionTicks' | 'heartbeatTicks' | 'tickMs'
+    >,
     private readonly deps: Dependencies,
   ) {
     this.pending = Reads.forIncarnation(options.incarnation);
@@ -74,24 +77,38 @@ export class ReadPath {
     return waiting;
   }
 
-  /** Asks Raft for one read index that covers all new barriers. */
-  requestReadIndex(): void {
-    const token = this.pending.nextRound();
-    if (token !== undefined) this.deps.consensus.raft.readIndex(token);
+  /** Asks Raft for one read index that covers all new barriers. Without any, this member may need one for its age. */
+  requestReadIndex(now: number): void {
+    const { consensus, monitors } = this.deps;
+    const round = this.pending.nextRound();
+    const due = round === undefined ? monitors.recency.requestDue(now) : 'now';
+    if (!due) return;
+    const token = round ?? this.pending.newToken();
+    monitors.recency.onRequest(token, now);
+    consensus.raft.readIndex(token, due !== 'now');
   }
 
   onReadStates(states: Ready['readStates']): void {
-    for (const { token, index, failed } of states)
+    for (const { token, index, failed } of states) {
+      if (!failed) this.deps.monitors.recency.onReadIndex(token, index);
       this.pending.onReadState(token, index, failed, this.deps.machine().appliedIndex);
+    }
   }
 
   onApplied(): void {
     const { appliedIndex, revision } = this.deps.machine();
+    // First, so that the responses carry the new age.
+    this.deps.monitors.recency.onApplied();
     this.pending.onApplied(appliedIndex, revision);
   }
 
   tick(now: number): void {
     this.pending.expire(now);
+    const { monitors, loop } = this.deps;
+    const { heartbeatTicks, tickMs } = this.options;
+    // A request that can wait shares the turn and the packet of the next heartbeat. A sole voter has none.
+    if (monitors.recency.requestDue(now) === 'now' || monitors.recency.requestDue(now - heartbeatTicks * tickMs))
+      loop.schedule();
     if (this.deps.machine().appliedIndex === 0) this.failIfAlone(now);
   }
 

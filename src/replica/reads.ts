@@ -95,9 +95,13 @@ export class Reads {
    */
   nextRound(): number | undefined {
     if (this.inFlight || this.arriving.length === 0) return undefined;
-    this.inFlight = { token: this.nextToken++, readers: this.arriving };
+    this.inFlight = { token: this.newToken(), readers: this.arriving };
     this.arriving = [];
     return this.inFlight.token;
+  }
+
+  newToken(): number {
+    return this.nextToken++;
   }
 
   /** Handles the result of a read index request. If it failed, its reads are retried with the next request. */

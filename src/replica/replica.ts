@@ -32,6 +32,7 @@ import type {
   ReplicaLoad,
   ReplicaStatus,
   RequestHandle,
+  StateRecency,
   ZnodeListener,
 } from './types.js';
 import type { Hub } from './watch/hub.js';
@@ -44,6 +45,7 @@ export class MemberReplica implements Replica {
   readonly memberId: MemberId;
   readonly memberName: string;
   readonly hub: Hub;
+  readonly recency: StateRecency;
   readonly subscribers: Subscribers;
   readonly peerQueries: PeerQueries;
   readonly warnings: Alarms;
@@ -69,6 +71,7 @@ export class MemberReplica implements Replica {
     this.memberId = options.identity.memberId;
     this.memberName = options.identity.memberName;
     this.hub = components.applier.hub;
+    this.recency = components.monitors.recency;
     this.subscribers = components.subscribers;
     this.peerQueries = components.peerQueries;
     this.warnings = components.alarms;
@@ -100,8 +103,8 @@ export class MemberReplica implements Replica {
   }
 
   private tickRaft(now: number): void {
-    const { consensus, catchUp, monitors, writes, reads } = this.components;
-    catchUp.tick(now);
+    const { consensus, applier, monitors, writes, reads } = this.components;
+    monitors.recency.tick(applier.installing);
     const entered = monitors.updateServingState(writes.isIdle, now);
     if (entered === 'paused') {
       consensus.raft.forgetLeader();
@@ -260,7 +263,7 @@ export class MemberReplica implements Replica {
   }
 
   get isCurrent(): boolean {
-    return this.components.catchUp.isCurrent;
+    return this.components.isCurrent();
   }
 
   get differsFromMajority(): boolean {
@@ -271,7 +274,7 @@ export class MemberReplica implements Replica {
 
   status(): ReplicaStatus {
     const { consensus, monitors } = this.components;
-    return statusOf(consensus.raft.status(), this.machine, monitors.leaderLag, this.options.tickMs);
+    return statusOf(consensus.raft.status(), this.machine, monitors.recency, this.options.tickMs);
   }
 
   followers(): readonly FollowerStatus[] {
@@ -351,6 +354,10 @@ export class MemberReplica implements Replica {
 
   hearsFrom(member: MemberId): boolean {
     return this.components.monitors.hearsFrom(member);
+  }
+
+  entriesBehind(peer: MemberId): number {
+    return this.components.monitors.entriesBehind(peer);
   }
 
   isActivePeer(peer: MemberId): boolean {

@@ -1,26 +1,25 @@
 /** Builds the status and load reports that a replica exposes to the protocols. */
 import type { StateMachine } from '../core/machine/state-machine.js';
 import type { RaftStatus } from '../core/raft/types.js';
-import type { LeaderLag } from './monitor/leader-lag.js';
 import type { Monitors } from './monitor/monitors.js';
+import type { Recency } from './monitor/recency.js';
 import type { WriteStages } from './monitor/stages.js';
 import type { ReadPath } from './read-path.js';
 import type { ReplicaLoad, ReplicaStatus } from './types.js';
 import type { WritePath } from './writes/write-path.js';
 
-export function statusOf(raft: RaftStatus, machine: StateMachine, leaderLag: LeaderLag, tickMs: number): ReplicaStatus {
+export function statusOf(raft: RaftStatus, machine: StateMachine, recency: Recency, tickMs: number): ReplicaStatus {
   const { role, term, lastIndex, commit, firstIndex, recovering, leaderSilenceTicks } = raft;
   return {
     role,
     term,
-    leader: leaderLag.usableLeader(raft),
+    leader: recency.usableLeader(raft),
     lastIndex,
     commitIndex: commit,
     appliedIndex: machine.appliedIndex,
     firstIndex,
-    leaderContactAgeMs: Math.max(leaderSilenceTicks * tickMs, leaderLag.disconnectedMs),
-    lag: leaderLag.lag,
-    outdatedMs: leaderLag.outdatedMs,
+    leaderContactAgeMs: Math.max(leaderSilenceTicks * tickMs, recency.lostContactMs),
+    lag: recency.lag,
     clusterClock: machine.clock,
     recovering,
     level: machine.level,

@@ -66,12 +66,28 @@ type MemberAction =
       readonly peerAddress?: string;
     };
 
-/** The state of a member that hears from the leader, but does not keep up with it (monitor/leader-lag.ts). */
+/** The state of a member that hears from the leader, but does not keep up with it. */
 export interface MemberLag {
   /** True if it cannot send to the leader. */
   readonly isDisconnected: boolean;
   /** True if a peer has applied entries that it has not. */
   readonly missesCommits: boolean;
+}
+
+/** How recent a member's state is (monitor/recency.ts). */
+export interface StateRecency {
+  /** An upper bound on the time since the state had every committed write. */
+  readonly ageMs: number;
+  /** The age that readers are told. It is 0 unless the member may have missed writes that another one has. */
+  readonly staleMs: number;
+  /** True if the member has lost contact with the leader, or trails it. */
+  readonly isCutOff: boolean;
+  /** False until the member has caught up after its start. */
+  readonly hasBeenFresh: boolean;
+  /** Sets the age of the stored state, which applies until the first read barrier. */
+  assumeAge(ageMs: number): void;
+  /** Makes the member report its age until the next read barrier. */
+  markStale(): void;
 }
 
 export interface ReplicaStatus {
@@ -86,11 +102,6 @@ export interface ReplicaStatus {
   /** The time since the last contact with a leader. Once this member cannot send to it, heartbeats do not count. */
   readonly leaderContactAgeMs: number;
   readonly lag?: MemberLag | undefined;
-  /**
-   * The time since this member last had everything that the leader had. Undefined if it is not known to miss anything,
-   * or has not been up to date since it started.
-   */
-  readonly outdatedMs?: number | undefined;
   readonly clusterClock: ClusterTime;
   readonly recovering: boolean;
   /** The cluster's feature level at this member's applied index (base/levels.ts). */
@@ -183,8 +194,7 @@ export interface Replica {
   readonly eraId: number;
   /** Set by server/balance while this member has more than its share of the clients. Response headers report it. */
   hasExcessClients?: boolean;
-  /** Set by server/call/freshness while this member is stale: when it last was fresh, in performance.now() time. */
-  staleSinceMs?: number | undefined;
+  readonly recency: StateRecency;
   /**
    * This member's applied state. Do not keep a reference across turns, because installing a Raft snapshot replaces it.
    */
@@ -201,7 +211,7 @@ export interface Replica {
    */
   readonly isBehind: boolean;
   /**
-   * True while this member's state is recent enough to act on (catch-up-tracker.ts). False after a start, a Raft
+   * True while this member's state is recent enough to act on (monitor/recency.ts). False after a start, a Raft
    * snapshot, a partition or a long pause, until the member has caught up. An election or a small lag does not end it.
    */
   readonly isCurrent: boolean;
@@ -281,6 +291,8 @@ export interface Replica {
   hasStalledDisk(member?: MemberId): boolean;
   /** Returns true if a member is this one, or is connected and has recently sent Raft messages or reports. */
   hearsFrom(member: MemberId): boolean;
+  /** Returns how many of this member's entries a peer lacks, if its reports have shown that for seconds, or else 0. */
+  entriesBehind(peer: MemberId): number;
   /** Called when this member steps aside. */
   readonly stepAsideListeners: Set<() => void>;
   load(): ReplicaLoad;

@@ -99,10 +99,10 @@ const cases: Record<ConditionKind, Case> = {
   'member-behind': {
     enter({ replica }) {
       const status = replica.status();
-      Object.assign(replica, { status: () => ({ ...status, commitIndex: status.appliedIndex + 2_000 }) });
+      const lag = { isDisconnected: false, missesCommits: true };
+      Object.assign(replica, { status: () => ({ ...status, lag, commitIndex: status.appliedIndex + 2_000 }) });
     },
     text: 'n1 is 2,000 entries behind',
-    instead: { metrics: /^quorate_raft_commit_index 200\d$/m },
   },
   'memory-quota': {
     enter({ replica }) {

@@ -93,6 +93,8 @@ export class TestMember {
   cpu: Cpu | undefined;
   /** While true, the process gets no ticks, messages or disk completions. See pause(). */
   isPaused = false;
+  /** The interval at which its timer fires, which is longer on a starved host. */
+  timerMs = tickMs;
   readonly warnings: string[] = [];
   private queuedInPause: (() => void)[] = [];
   private held: (() => void)[] = [];
@@ -206,10 +208,14 @@ export class TestMember {
       onTick();
       await this.cluster.tick();
     }
+    this.resume();
+    await this.cluster.settle();
+  }
+
+  resume(): void {
     this.isPaused = false;
     this.running.tick();
     for (const callback of this.queuedInPause.splice(0)) this.cluster.later(callback);
-    await this.cluster.settle();
   }
 
   whenAwake(callback: () => void): void {
@@ -445,7 +451,8 @@ export class MemoryCluster {
   async tick(ticks = 1): Promise<void> {
     for (let i = 0; i < ticks; i++) {
       this.now += tickMs;
-      for (const { replica, isPaused } of this.running) if (!isPaused) replica?.tick();
+      for (const { replica, isPaused, timerMs } of this.running)
+        if (!isPaused && (timerMs === tickMs || this.now % timerMs === 0)) replica?.tick();
       await this.settle();
     }
   }

@@ -52,6 +52,7 @@ import { levelRejection } from '../../src/replica/writes/level-gate.js';
 import { QuotaGate } from '../../src/replica/writes/quota-gate.js';
 import { rejectUnlessRetry } from '../../src/replica/writes/quota-rejection.js';
 import type { Snapshot } from '../../src/storage/store.js';
+import { FakeRecency } from './fake-recency.js';
 
 const incarnation = 1;
 
@@ -109,6 +110,7 @@ export class FakeReplica implements Replica {
   readonly eraId: number = 0;
   isBehind = false;
   isCurrent = true;
+  readonly recency = new FakeRecency(this, () => this.hasQuorum);
   /** All requested membership changes. `onChange` decides their outcome. */
   readonly changes: MemberChangeRequest[] = [];
   onChange: () => Promise<void> = () => Promise.resolve();
@@ -138,6 +140,7 @@ export class FakeReplica implements Replica {
   hasStalledDisk = (_member?: MemberId): boolean => false;
   hasSteppedAside = (_member?: MemberId): boolean => false;
   hearsFrom = (member: MemberId): boolean => member === this.memberId;
+  entriesBehind = (_peer: MemberId): number => 0;
   leaderContactAgeMs = 0;
   /** The chunks of this member's Raft snapshot. */
   snapshotChunks: readonly Uint8Array[] = [Buffer.from('first '), Buffer.from('second')];

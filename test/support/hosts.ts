@@ -96,6 +96,14 @@ export class Hosts {
     this.cuts.push({ from, rule });
   }
 
+  /** Limits the bandwidth toward a host, or without `megabits` lifts the limit. */
+  throttle(address: string, megabits?: number): void {
+    const port = ['dev', this.portOf(address), 'root'];
+    const limit = ['tbf', 'rate', `${megabits}mbit`, 'burst', '16kb', 'latency', '200ms'];
+    const change = megabits === undefined ? ['del', ...port] : ['add', ...port, ...limit];
+    execFileSync('tc', ['-n', this.network, 'qdisc', ...change], { stdio: 'pipe' });
+  }
+
   /** Removes all packet filters added by `cut()`. */
   heal(): void {
     for (const { from, rule } of this.cuts.splice(0)) ip('-n', this.nameOf(from), 'rule', 'del', ...rule);

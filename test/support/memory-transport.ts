@@ -175,6 +175,11 @@ export class MemoryTransport implements Transport {
     this.network.deliver(this.self, to, 'message', arrive, message);
   }
 
+  /** Reports that part of a large message from a peer has arrived. */
+  noteSending(from: MemberId): void {
+    this.handlers?.onSending?.(from);
+  }
+
   /** Nothing is buffered, so there is nothing to flush. */
   flush(): void {}
 

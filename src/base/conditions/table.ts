@@ -93,9 +93,7 @@ export const conditionTypes = {
     metrics: "Prometheus' `up`, because a scrape queries no other member",
   }),
   'member-not-voting': row('warning', 'cluster', membersNotVoting, { status: inMemberTable }),
-  'member-behind': row('warning', 'cluster', membersBehind, {
-    metrics: '`quorate_raft_applied_index`, because a scrape queries no other member',
-  }),
+  'member-behind': row('warning', 'cluster', membersBehind),
   'memory-quota': row('warning', 'cluster', memoryQuota, { doctor: ownCheck }),
   upgrade: row('warning', 'cluster', unfinishedUpgrade),
   'znode-acls': row('warning', 'cluster', exposedZnodes),

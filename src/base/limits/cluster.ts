@@ -93,7 +93,7 @@ export const clusterLimits = {
   snapshotBarrierMs: 4_000,
   /** A backup is canceled if its queue does not drain for this long, because it keeps obsolete files on the disk. */
   backupStallMs: 60_000,
-  /** The interval at which members exchange their client counts, and a read replica checks that it keeps up. */
+  /** The interval at which members exchange their client counts, and a quiet member checks that it keeps up. */
   balanceRoundMs: 1_000,
   /** A member without a leader serves stale lists after this long, or after two election timeouts if that is longer. */
   staleAfterMs: 2_000,
@@ -105,6 +105,8 @@ export const clusterLimits = {
   stalePollMs: 2_000,
   /** How long a member is cut off before it asks clients to reconnect, and how long it spares a new connection. */
   retireAfterMs: 5_000,
+  /** A member acts on its state for this long without a leader or behind one, which outlasts an election. */
+  currentForMs: 3_000,
   /** A read replica stops serving clients when it is this far behind the leader. */
   replicaLagMs: 5_000,
   /** Clients are rebalanced only if a member has at least this many more than another. */

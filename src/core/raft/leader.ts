@@ -5,7 +5,7 @@ import { promoteLearners } from './change.js';
 import { diskGraceTicks } from './disk-latency.js';
 import type { Progress } from './progress.js';
 import { isQuorum } from './quorum.js';
-import { endReadRound } from './read-index.js';
+import { beginReadRound, endReadRound } from './read-index.js';
 import { advanceCommit, sendCommit } from './replication.js';
 import { becomeFollower } from './roles.js';
 import type { RaftState } from './state.js';
@@ -88,6 +88,7 @@ export function onLeaderTick(raft: RaftState): void {
   promoteLearners(raft);
   raft.heartbeatElapsed++;
   if (raft.heartbeatElapsed < raft.options.heartbeatTicks) return;
+  beginReadRound(raft);
   broadcastHeartbeat(raft);
   if (raft.transferTarget !== undefined) sendTimeoutNow(raft);
 }
@@ -115,7 +116,7 @@ export function activeFollowers(raft: RaftState): FollowerStatus[] {
     .map(([id, { state, recovering }]) => ({
       id,
       isSynced: state === 'replicate' && recovering !== true,
-      pendingReads: reads.filter(({ from }) => from === id).length,
+      pendingReads: reads.filter(({ from, canWait }) => from === id && !canWait).length,
     }));
 }
 

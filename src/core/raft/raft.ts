@@ -121,9 +121,10 @@ export class Raft {
 
   /**
    * Requests a linearizable read. The result arrives in Ready.readStates. `token` must be unique among pending reads.
+   * @param canWait true if the read need not cause a heartbeat round of its own
    */
-  readIndex(token: number): void {
-    requestReadIndex(this.state, token);
+  readIndex(token: number, canWait = false): void {
+    requestReadIndex(this.state, token, canWait);
   }
 
   /**

@@ -9,19 +9,26 @@ import type { PendingRead, RaftState } from './state.js';
 import type { ReadIndexReply, ReadIndexRequest } from './types.js';
 
 /** Requests a read index for a caller on this member. */
-export function requestReadIndex(raft: RaftState, token: number): void {
+export function requestReadIndex(raft: RaftState, token: number, canWait: boolean): void {
   if (raft.role === 'leader') {
-    raft.waitingReads.push({ from: raft.id, token });
+    raft.waitingReads.push({ from: raft.id, token, canWait });
   } else if (raft.leader === undefined) {
     raft.readStates.push({ token, index: 0 as Index, failed: true });
   } else {
     raft.forwardedReads.set(token, raft.now);
-    raft.send({ kind: 'readIndexRequest', from: raft.id, to: raft.leader, term: raft.term, token });
+    raft.send({
+      kind: 'readIndexRequest',
+      from: raft.id,
+      to: raft.leader,
+      term: raft.term,
+      token,
+      ...(canWait && { canWait }),
+    });
   }
 }
 
 export function onReadIndexRequest(raft: RaftState, message: ReadIndexRequest): void {
-  const read = { from: message.from, token: message.token };
+  const read = { from: message.from, token: message.token, canWait: message.canWait === true };
   if (raft.role === 'leader' && message.term === raft.term) raft.waitingReads.push(read);
   else respond(raft, read, 0 as Index, true);
 }
@@ -33,6 +40,12 @@ export function onReadIndexReply(raft: RaftState, message: ReadIndexReply): void
   }
   if (!raft.forwardedReads.delete(message.token)) return;
   raft.readStates.push({ token: message.token, index: message.index, failed: message.refused });
+}
+
+/** Returns true if a round can start, and a read needs it before the next regular heartbeat. */
+export function isReadRoundDue(raft: RaftState): boolean {
+  if (raft.waitingReads.length === 0 || raft.roundReads.length > 0) return false;
+  return raft.log.termAt(raft.commit) === raft.term && raft.waitingReads.some(({ canWait }) => !canWait);
 }
 
 /**

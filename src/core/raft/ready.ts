@@ -2,7 +2,7 @@
 import type { Index } from '../../base/ids.js';
 import { awaitsFirstCommit } from './bootstrap.js';
 import { broadcastHeartbeat } from './leader.js';
-import { beginReadRound } from './read-index.js';
+import { beginReadRound, isReadRoundDue } from './read-index.js';
 import { replicate } from './replication.js';
 import type { RaftState } from './state.js';
 import type { Entry, HardState, RaftMessage, Ready } from './types.js';
@@ -21,7 +21,7 @@ export function hasReady(raft: RaftState): boolean {
     raft.messagesAfterPersist.length > 0 ||
     hasCommitted(raft) ||
     raft.readStates.length > 0 ||
-    readRoundDue(raft) ||
+    isReadRoundDue(raft) ||
     raft.install !== undefined ||
     raft.snapshotsWanted.length > 0 ||
     raft.entriesWanted.length > 0 ||
@@ -31,7 +31,7 @@ export function hasReady(raft: RaftState): boolean {
 
 export function takeReady(raft: RaftState): Ready {
   if (raft.role === 'leader') {
-    if (raft.waitingReads.length > 0 && beginReadRound(raft)) broadcastHeartbeat(raft);
+    if (isReadRoundDue(raft) && beginReadRound(raft)) broadcastHeartbeat(raft);
     if (raft.replicationDue) replicate(raft);
   }
   raft.replicationDue = false;
@@ -93,10 +93,6 @@ function hardStateChanged(raft: RaftState): boolean {
 
 function hardStateOf({ term, votedFor, recovering }: RaftState, commit: Index): HardState {
   return { term, votedFor, commit, recovering };
-}
-
-function readRoundDue(raft: RaftState): boolean {
-  return raft.waitingReads.length > 0 && raft.roundReads.length === 0 && raft.log.termAt(raft.commit) === raft.term;
 }
 
 /**

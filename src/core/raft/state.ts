@@ -27,6 +27,7 @@ import type {
 export interface PendingRead {
   readonly from: MemberId;
   readonly token: number;
+  readonly canWait: boolean;
 }
 
 export interface ReadState {

@@ -183,6 +183,8 @@ export interface ReadIndexRequest extends Addressed {
   readonly kind: 'readIndexRequest';
   /** Chosen by the requesting member and echoed in the reply. */
   readonly token: number;
+  /** True if the leader may confirm it with its next regular heartbeat. */
+  readonly canWait?: true;
 }
 export interface ReadIndexReply extends Addressed {
   readonly kind: 'readIndexReply';

@@ -70,9 +70,11 @@ export class LeaderMonitor {
 }
 
 function isWithoutLeader(replica: Member, graceMs: number): boolean {
-  const { leader, leaderContactAgeMs, lag, outdatedMs = 0 } = replica.status();
+  const { leader, leaderContactAgeMs, lag } = replica.status();
   // A leader that this member does not keep up with is of no use to its watchers.
-  return (leader === undefined && leaderContactAgeMs >= graceMs) || (lag !== undefined && outdatedMs >= graceMs);
+  return (
+    (leader === undefined && leaderContactAgeMs >= graceMs) || (lag !== undefined && replica.recency.ageMs >= graceMs)
+  );
 }
 
 const noop: Running = { cancel() {} };

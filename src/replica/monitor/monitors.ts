@@ -14,8 +14,8 @@ import { BrokenLinks } from './broken-links.js';
 import { CpuWait } from './cpu-wait.js';
 import { DiskSpace } from './disk-space.js';
 import { DiskStall } from './disk-stall.js';
-import { LeaderLag } from './leader-lag.js';
 import { Quota } from './quota.js';
+import { Recency } from './recency.js';
 import { type ServingState, StatusReports } from './status-reports.js';
 import { StepAside } from './step-aside.js';
 import { SyncTime } from './sync-time.js';
@@ -39,7 +39,7 @@ export class Monitors {
   readonly diskStall: DiskStall;
   readonly syncTime: SyncTime;
   readonly cpuWait: CpuWait;
-  readonly leaderLag: LeaderLag;
+  readonly recency: Recency;
   readonly stepAsideListeners = new Set<() => void>();
   private readonly reports: StatusReports;
   private readonly stepAside: StepAside;
@@ -57,11 +57,12 @@ export class Monitors {
     this.quota = new Quota(self, { log, wall: () => this.wallMs(), maxBytes }, quotaBytes, alarms, nameOf);
     this.reports = new StatusReports(options, {
       level: () => machine().level,
+      appliedIndex: () => machine().appliedIndex,
       membership: () => consensus.status.membership,
       members: () => peers.list,
       ownFitness: () => this.stepAside,
       ownReport: () => this.stepAside.report,
-      isCatchingUp: () => consensus.status.recovering || this.leaderLag.lag?.isDisconnected === false,
+      isCatchingUp: () => consensus.status.recovering || this.recency.lag?.isDisconnected === false,
       reaches,
     });
     const consumerText = (): string => largestConsumerText(machine(), 'disk');
@@ -71,11 +72,12 @@ export class Monitors {
     const { reports, syncTime } = this;
     this.diskStall = new DiskStall(options, { persister, syncTime, reports, alarms, members: peers });
     this.brokenLinks = new BrokenLinks(options, { reports, alarms, members: peers, reaches });
-    this.leaderLag = new LeaderLag(options, {
+    this.recency = new Recency(options, {
       consensus,
       reports,
       reaches,
       appliedIndex: () => machine().appliedIndex,
+      isReadReplica: () => peers.list.some(({ id, readReplica }) => id === self && readReplica),
     });
     this.stepAside = new StepAside(options, {
       reports: this.reports,
@@ -84,7 +86,7 @@ export class Monitors {
       alarms,
       members: peers,
       disk: () => this.diskSpace.own,
-      isLagging: () => this.leaderLag.lag !== undefined,
+      isLagging: () => this.recency.lag !== undefined,
       hasWrongClock: () => this.clocks?.isWrong === true,
       reaches,
       machine,
@@ -110,11 +112,6 @@ export class Monitors {
     return this.reports.needsOwnDisk;
   }
 
-  /** The highest index that a peer has recently reported as applied, or 0. */
-  get newestAppliedIndex(): number {
-    return this.reports.newestData?.appliedIndex ?? 0;
-  }
-
   /** True if a connected peer is too old to read reports, and so leaves work to this member whatever its fitness. */
   get hasPeerWithoutReports(): boolean {
     return this.deps.peers.list.some(({ id }) => this.isWithoutReports(id));
@@ -131,6 +128,10 @@ export class Monitors {
   /** Returns true if a peer's reports arrive, whether or not this member can send to it. */
   getsReportsFrom(peer: MemberId): boolean {
     return this.reports.fitnessOf(peer) !== undefined;
+  }
+
+  entriesBehind(peer: MemberId): number {
+    return this.reports.entriesBehind(peer);
   }
 
   /** See StatusReports.couldCommit. */
@@ -172,7 +173,6 @@ export class Monitors {
   updateServingState(isIdle: boolean, now: number): ServingState | undefined {
     const { consensus, callbacks } = this.deps;
     this.reports.tick();
-    this.leaderLag.tick();
     const before = this.stepAside.servingState;
     this.stepAside.tick(consensus.status, isIdle, now);
     if (this.stepAside.servingState === before) return undefined;
@@ -210,7 +210,7 @@ export class Monitors {
   /** Records a peer's report, and returns its serving state. */
   onReport(message: StatusReportMessage): ServingState {
     const { disk, servingState, data } = this.reports.onMessage(message);
-    this.leaderLag.onReport(message.from, data.appliedIndex);
+    this.recency.onReport(data.appliedIndex);
     this.diskSpace.record(message.from, disk);
     return servingState;
   }

@@ -4,6 +4,7 @@
  */
 import type { MemberId } from '../../base/ids.js';
 import { since } from '../../base/levels.js';
+import { limits } from '../../base/limits.js';
 import { isVoter } from '../../core/raft/membership.js';
 import { isQuorum, majority } from '../../core/raft/quorum.js';
 import type { Membership } from '../../core/raft/types.js';
@@ -11,6 +12,7 @@ import * as wire from '../../wire/proto/gen/internal.js';
 import type { StatusReportMessage, Transport } from '../transport/transport.js';
 import { type DiskStatus, diskStates } from './disk-thresholds.js';
 import { diskUses } from './disk-use.js';
+import { UnappliedIndexes } from './unapplied-indexes.js';
 
 /** The index of each value is its number in a StatusReport. */
 const shortages = [undefined, 'disk', 'memory', 'clock', 'stall'] as const;
@@ -54,6 +56,13 @@ interface Links {
   readonly partners: MemberId[];
 }
 
+interface Received extends StatusReport, Links {
+  readonly at: number;
+  /** This member's applied indexes at the peer's earlier reports, as far as the peer still lacks them. */
+  readonly missing: UnappliedIndexes;
+  readonly isTrailing: boolean;
+}
+
 /** A member sends a report after each measurement of its disk, and at least this often. */
 const maxIntervalMs = 1_250;
 /** A report is valid for this long, or for two election timeouts if that is longer. */
@@ -64,12 +73,14 @@ const restartMs = 10_000;
 interface MemberReportsOptions {
   readonly identity: { readonly memberId: MemberId };
   readonly transport: Pick<Transport, 'send'>;
+  readonly scheduler: { now(): number };
   readonly tickMs: number;
   readonly electionTicks: number;
 }
 
 interface Cluster {
   level(): number;
+  appliedIndex(): number;
   membership(): Membership;
   members(): readonly { readonly id: MemberId }[];
   ownFitness(): MemberFitness;
@@ -82,7 +93,7 @@ interface Cluster {
 export class StatusReports {
   private readonly self: MemberId;
   private readonly ttlMs: number;
-  private readonly reports = new Map<MemberId, StatusReport & Links & { readonly at: number }>();
+  private readonly reports = new Map<MemberId, Received>();
   /** When each peer was last active with plenty of disk space. */
   private readonly roomyAt = new Map<MemberId, number>();
   /** Advances with ticks, so that a stall of this process does not make the other members look silent. */
@@ -117,6 +128,12 @@ export class StatusReports {
   /** Returns true if this member or a peer receives the reports of another member. */
   isRunning(peer: MemberId): boolean {
     return this.reports.has(peer) || [...this.reports.values()].some(({ heard }) => heard.includes(peer));
+  }
+
+  /** See Replica.entriesBehind. */
+  entriesBehind(peer: MemberId): number {
+    const report = this.reports.get(peer);
+    return report?.isTrailing ? this.cluster.appliedIndex() - report.data.appliedIndex : 0;
   }
 
   /** Returns true if a peer says that it receives reports, but not this member's. */
@@ -189,7 +206,12 @@ export class StatusReports {
 
   onMessage({ from, data }: StatusReportMessage): StatusReport {
     const report = decode(data);
-    this.reports.set(from, { ...report, at: this.clock });
+    const now = this.options.scheduler.now();
+    const missing = this.reports.get(from)?.missing ?? new UnappliedIndexes();
+    missing.add(this.cluster.appliedIndex(), now);
+    missing.drop(report.data.appliedIndex);
+    const isTrailing = now - missing.oldestAt > limits.replicaLagMs;
+    this.reports.set(from, { ...report, at: this.clock, missing, isTrailing });
     if (report.disk.state !== 'ok' || report.servingState !== 'serving')
       this.roomyAt.set(from, Number.NEGATIVE_INFINITY);
     else if (report.isActive) this.roomyAt.set(from, this.clock);

@@ -30,10 +30,7 @@ export class Authenticator {
   private readonly changesByUser = new Map<Principal, Serial>();
 
   constructor(
-    private readonly replica: Pick<
-      Replica,
-      'isEmpty' | 'machine' | 'readBarrier' | 'staleSinceMs' | 'status' | 'submit'
-    >,
+    private readonly replica: Pick<Replica, 'isEmpty' | 'machine' | 'readBarrier' | 'recency' | 'status' | 'submit'>,
     readonly hasher = new PasswordHasher(),
     keys?: Pick<KnownIssuers, 'refreshForUnknownKey'>,
   ) {
@@ -166,10 +163,11 @@ export class Authenticator {
   }
 
   private get isReplaying(): boolean {
-    const { leader, leaderContactAgeMs, lag, outdatedMs } = this.replica.status();
+    const { recency } = this.replica;
+    const { leader, leaderContactAgeMs, lag } = this.replica.status();
     // A member that was up to date and has fallen behind is cut off, and uses the permissions that it has.
-    if (lag && outdatedMs !== undefined) return false;
-    return this.replica.staleSinceMs !== undefined && leader !== undefined && leaderContactAgeMs < limits.staleAfterMs;
+    if (lag && recency.hasBeenFresh) return false;
+    return recency.staleMs > 0 && leader !== undefined && leaderContactAgeMs < limits.staleAfterMs;
   }
 
   private isStillValid(proven: VerifiedCredential, credential: string): boolean {

@@ -24,7 +24,7 @@ const reportValidMs = 3.5 * limits.balanceRoundMs;
 
 export class ClientBalancer {
   readonly clients = new StreamClients();
-  private readonly lag: ReplicaLag;
+  private lag = new ReplicaLag();
   private readonly excess = new Excess();
   private readonly querier: PeerQuerier<'load'>;
   private readonly boundary: Boundary;
@@ -41,7 +41,6 @@ export class ClientBalancer {
     private readonly replica: Replica,
     private readonly log: Log,
   ) {
-    this.lag = new ReplicaLag(replica, () => performance.now());
     this.querier = new PeerQuerier(replica, 'load');
     this.boundary = replica.faults.boundary('rebalancing', log);
   }
@@ -110,12 +109,11 @@ export class ClientBalancer {
   }
 
   private checkLag(isReadReplica: boolean): void {
-    const { lag, log } = this;
-    const wasLagging = lag.isLagging;
-    if (isReadReplica) lag.check(this.isLeaderless);
-    else lag.reset();
-    if (lag.isLagging && !wasLagging)
-      log.warn({}, 'this read replica lags or is cut off; its clients and health checks move to other members');
+    const wasLagging = this.isLagging;
+    if (isReadReplica) this.lag.check(this.replica.recency.ageMs, this.isLeaderless, performance.now());
+    else this.lag = new ReplicaLag();
+    if (this.isLagging && !wasLagging)
+      this.log.warn({}, 'this read replica lags or is cut off; its clients and health checks move to other members');
   }
 
   /** Records a round's reports. Returns the client counts of the members that can take more. */

@@ -120,7 +120,6 @@ export class Calls {
     this.replica.permissionListeners.add(this.checkPermissions);
     this.timer = setInterval(() => this.tick(), tickMs).unref();
     this.balancer.start();
-    this.freshness.start();
   }
 
   stop(): void {
@@ -129,7 +128,6 @@ export class Calls {
     this.replica.permissionListeners.delete(this.checkPermissions);
     clearInterval(this.timer);
     this.balancer.stop();
-    this.freshness.stop();
   }
 
   /** Fails closed: a request is ended if its permissions cannot be checked. */

@@ -1,7 +1,6 @@
 import type { Revision } from '../../base/ids.js';
 import type { ResponseHeaderIn } from '../../wire/proto/gen/quorate.js';
 import type { Member } from './access.js';
-import { staleMsOf } from './freshness.js';
 
 /** Builds the response header: the responding member, and the revision that the response reflects. */
 export function headerOf(replica: Member, revision: Revision): ResponseHeaderIn {
@@ -13,6 +12,6 @@ export function headerOf(replica: Member, revision: Revision): ResponseHeaderIn 
     membersHash: replica.membersHash,
     rebalance: replica.hasExcessClients,
     timelineId: replica.eraId,
-    staleMs: staleMsOf(replica) || undefined,
+    staleMs: replica.recency.staleMs || undefined,
   };
 }

@@ -87,11 +87,13 @@ export class Conditions {
 
   private ownView(): ClusterFacts {
     const { replica } = this.calls;
+    const { leader, lag } = replica.status();
+    const state = lag?.missesCommits ? 'behind' : 'upToDate';
     return {
       ...localClusterState(replica),
-      hasQuorum: replica.status().leader !== undefined,
+      hasQuorum: leader !== undefined,
       alarms: localAlarms(replica),
-      members: [{ name: replica.memberName, state: 'upToDate', report: localHealth(this.calls) }],
+      members: [{ name: replica.memberName, state, report: localHealth(this.calls) }],
     };
   }
 }

@@ -1,7 +1,7 @@
-/** Schedules the progress messages of idle watches, so that those of one connection share a socket write. */
+/** Schedules the progress messages of watches, so that those of one connection share a socket write. */
 import { limits } from '../../base/limits.js';
 
-/** A stream that is notified when it has sent nothing for a while. */
+/** A stream that is notified when it has sent nothing for a while, or its member is old. */
 export interface IdleListener {
   /** Identifies the stream's connection. */
   readonly connection: object;
@@ -22,6 +22,8 @@ const sweepsPerPeriod = 8;
 const maxSweepMs = 5;
 /** After this long without the leader, longer intervals are ignored, so that every client notices equally soon. */
 const leaderSilenceMs = 1_000;
+/** Clients leave a member when a progress message reports more than this, so busy streams then get them too. */
+const leaveMs = 5_000;
 
 /** All streams share one timer, which runs only while there are streams. */
 export class ProgressClock {
@@ -82,7 +84,7 @@ function check(streams: ConnectionStreams, now: number): void {
   streams.checkAt = now + limits.watchProgressMs;
   for (const [stream, since] of idleSince) {
     const intervalMs = intervalOf(stream);
-    if (isDue && now - since >= intervalMs / 2) {
+    if (leaderContactAgeMs > leaveMs || (isDue && now - since >= intervalMs / 2)) {
       idleSince.set(stream, now);
       stream.onIdle(leaderContactAgeMs);
     } else streams.checkAt = Math.min(streams.checkAt, since + intervalMs);

@@ -242,6 +242,11 @@ function addRaft(page: MetricsPage, { replica }: Calls): void {
   );
   const age = seconds(status.leaderContactAgeMs);
   page.gauge('quorate_raft_leader_contact_age_seconds', 'Seconds since this member last heard from the leader.', age);
+  page.gauge(
+    'quorate_state_age_seconds',
+    "Upper bound on the age of this member's state, in seconds.",
+    seconds(Math.ceil(replica.recency.ageMs)),
+  );
   page.gauge('quorate_raft_first_index', 'Index of the first entry in the Raft log.', status.firstIndex);
   page.gauge('quorate_raft_last_index', 'Index of the last entry in the Raft log.', status.lastIndex);
   page.gauge(

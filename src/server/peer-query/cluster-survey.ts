@@ -74,7 +74,7 @@ export class ClusterSurvey {
       ...localClusterState(replica),
       ...quorumOf(members, replica),
       alarms: [...alarms.values()],
-      members,
+      members: members.map((member) => this.withKnownLag(member)),
     };
     const tagOf = (kind: keyof Survey['subscribersTags']) => responses.map((each) => each.subscribersTags[kind]).join();
     return {
@@ -97,6 +97,12 @@ export class ClusterSurvey {
       connection: 'open',
       report,
     };
+  }
+
+  /** The query for a member on a slow link waits behind the log, but its own reports come the other way. */
+  private withKnownLag(member: Member): Member {
+    const behind = member.state === 'unknown' ? this.replica.entriesBehind(member.id as MemberId) : 0;
+    return behind > 0 ? { ...member, state: 'behind', behind } : member;
   }
 
   private unresponsiveMember(member: MemberInfo, atMs: number): Member {

@@ -113,6 +113,20 @@ describe('the leader', () => {
     expect(readStates(node)).toHaveLength(1);
   });
 
+  it('confirms a read that can wait with its next regular heartbeat, or with a read that cannot', () => {
+    const node = settled();
+    node.raft.readIndex(1, true);
+    expect(node.step(node.from('readIndexRequest', 3, { token: 2, canWait: true }))).toEqual([]);
+    expect(node.raft.followers().map(({ pendingReads }) => pendingReads)).toEqual([0, 0]);
+    for (let tick = 0; tick < node.raft.state.options.heartbeatTicks; tick++) node.raft.tick();
+    const { readRound } = one(node.flush(), 'heartbeat', 2);
+    expect(one(node.step(confirm(node, 2, readRound)), 'readIndexReply')).toMatchObject({ token: 2, refused: false });
+
+    node.raft.readIndex(3, true);
+    node.raft.step(confirm(node, 2, begin(node, 4)));
+    expect(readStates(node).map(({ token }) => token)).toEqual([3, 4]);
+  });
+
   it('serves read index requests from followers', () => {
     const node = settled();
     node.raft.step(node.from('readIndexRequest', 3, { token: 44 }));

@@ -74,6 +74,30 @@ tests:
         exp_samples:
           - { labels: '{alertname="QuorateQuorumLost", severity="critical", job="quorate"}', value: 1 }
 
+  - name: a member trails, then all are slow, then one is partitioned
+    interval: 1m
+    input_series:
+      - { series: 'up{job="quorate", instance="n1"}', values: 1x200 }
+      - { series: 'quorate_state_age_seconds{job="quorate", instance="n1"}', values: 1 30 1 30x4 30x5 30x9 }
+      - { series: 'quorate_state_age_seconds{job="quorate", instance="n2"}', values: 1x7 30x5 1x9 }
+      - { series: 'quorate_raft_has_leader{job="quorate", instance="n1"}', values: 1x13 0x9 }
+      - { series: 'quorate_raft_has_leader{job="quorate", instance="n2"}', values: 1x23 }
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 2m
+        exp_samples: []
+      - expr: *firing
+        eval_time: 7m
+        exp_samples:
+          - { labels: '{alertname="QuorateMemberBehind", severity="warning", job="quorate", instance="n1"}', value: 1 }
+      - expr: *firing
+        eval_time: 12m
+        exp_samples: []
+      - expr: *firing
+        eval_time: 20m
+        exp_samples:
+          - { labels: '{alertname="QuorateMemberPartitioned", severity="warning", job="quorate", instance="n1"}', value: 1 }
+
   - name: a rolling restart, then an unstable leader
     interval: 1m
     input_series:

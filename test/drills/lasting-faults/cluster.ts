@@ -111,6 +111,11 @@ export class FaultCluster {
     this.nft(host, 'flush ruleset');
   }
 
+  /** See Hosts.throttle. */
+  throttle(name: Name, megabits?: number): void {
+    this.hosts.throttle(this.addresses[name], megabits);
+  }
+
   /** The member stops running, but its kernel still accepts connections and acknowledges data. */
   freeze(name: Name): void {
     this.processes.get(name).signal('SIGSTOP');

@@ -8,6 +8,10 @@ export interface FaultEvent {
   readonly isSilent?: boolean;
   /** True if n3 returns at another address. */
   readonly moves?: boolean;
+  /** The size of the writes that no reader follows. */
+  readonly unrelatedBytes?: number;
+  /** How much later than usual n3 counts as cut off. */
+  readonly graceMs?: number;
   start(cluster: FaultCluster): unknown;
   /** The drill then starts the members that are not running. */
   end(cluster: FaultCluster): unknown;
@@ -25,6 +29,15 @@ export const events: Readonly<Record<string, FaultEvent>> = {
     faulty: ['n3'],
     start: (cluster) => cluster.filter('n3', 'input', `tcp dport ${ports.peer} drop`),
     end: (cluster) => cluster.unfilter('n3'),
+  },
+  /** The writes need about 3 Mbit/s. */
+  'thin link': {
+    faulty: ['n3'],
+    unrelatedBytes: 32_000,
+    // It makes progress, so its limit is 10 s instead of 5.
+    graceMs: 5_000,
+    start: (cluster) => cluster.throttle('n3', 1),
+    end: (cluster) => cluster.throttle('n3'),
   },
   frozen: {
     faulty: ['n3'],

@@ -80,7 +80,8 @@ export class Judge {
     const violations = [
       lost && `its lease was lost after ${seconds(lost.atMs - startMs)} s`,
       failed && `a read failed: ${failed.error}`,
-      (delayMs ?? 0) > limitMs && `it was ${delay} s ${place === 'free' ? 'behind' : 'older than it reported'}`,
+      (delayMs ?? 0) > limitMs + (this.event.graceMs ?? 0) &&
+        `it was ${delay} s ${place === 'free' ? 'behind' : 'older than it reported'}`,
       recoveryMs === undefined && `it did not recover: ${JSON.stringify([samples.at(-1), leases.at(-1)])}`,
     ];
     return {

@@ -191,7 +191,9 @@ class Round {
     await this.commit({ kind: 'publish', value: ++this.value });
     if (this.value % versionsPerInstance === 0) await this.replaceInstance();
     for (let n = 0; n < unrelatedWritesPerVersion; n++)
-      await this.request('PUT', `documents/${namespace}/unrelated`, { value: { text: `${n}` } });
+      await this.request('PUT', `documents/${namespace}/unrelated`, {
+        value: { text: `${this.value} ${n}`.padEnd(this.event.unrelatedBytes ?? 0, '.') },
+      });
   }
 
   /** Can be repeated after a failure. */

@@ -12,6 +12,10 @@ export const faults = [
 ] as const;
 export type Fault = (typeof faults)[number];
 
+/** Faults that lose no message. The links are those from the first leader to the victim, or to everyone if that is the victim. */
+export const delays = ['thin link', 'long link', 'late timers', 'late timers and a thin link', 'pauses'] as const;
+export type Delay = (typeof delays)[number];
+
 export interface Case {
   readonly voters: number;
   readonly readReplicas: number;
@@ -21,6 +25,7 @@ export interface Case {
   readonly cuts: readonly (readonly [number, number])[];
   /** For a membership change, the victim is the member that is asked to promote a learner. */
   readonly fault?: { readonly kind: Fault; readonly victim: number } | undefined;
+  readonly delay?: { readonly kind: Delay; readonly victim: number };
   /** The time that a cut connection takes to end. */
   readonly keepaliveMs: number;
 }
@@ -39,14 +44,18 @@ export const healthy: Case = {
   keepaliveMs: 10_000,
 };
 
-/** Every set of cut directions among three members, alone and with each fault on the leader and on a follower. */
+/** Every set of cut directions among three members, alone and with each fault or delay on the leader and on a follower. */
 export function threeMemberCases(): Case[] {
   const all = directions(3);
-  const others = [undefined, ...faults.flatMap((kind) => [0, 1].map((victim) => ({ kind, victim })))];
-  return others.flatMap((fault) =>
+  const others = [
+    {},
+    ...faults.flatMap((kind) => [0, 1].map((victim) => ({ fault: { kind, victim } }))),
+    ...delays.flatMap((kind) => [0, 1].map((victim) => ({ delay: { kind, victim } }))),
+  ];
+  return others.flatMap((other) =>
     Array.from({ length: 2 ** all.length }, (_, mask) => ({
       ...healthy,
-      fault,
+      ...other,
       cuts: all.filter((_, at) => (mask >> at) & 1),
     })),
   );
@@ -73,7 +82,8 @@ export function drawCase(seed: number): Case {
   };
 }
 
-export function titleOf({ voters, readReplicas, electionMs, cuts, fault }: Case): string {
+export function titleOf({ voters, readReplicas, electionMs, cuts, delay, fault: other }: Case): string {
+  const fault = other ?? delay;
   const members = `${voters} voters${readReplicas > 0 ? ` and ${readReplicas} replicas` : ''}`;
   const cut = cuts.map(([from, to]) => `${from}>${to}`).join(' ') || 'nothing';
   return `${members}, election ${electionMs} ms, ${fault ? `${fault.kind} on ${fault.victim}` : 'no other fault'}, cut ${cut}`;

@@ -1,5 +1,7 @@
 /** Single lasting faults, and the ordinary situations that must not be taken for them. */
 import { describe, expect, it } from 'vitest';
+import { findConditions } from '../../../src/base/conditions/table.js';
+import { ClusterSurvey } from '../../../src/server/peer-query/cluster-survey.js';
 import { type TestMember, tickMs } from '../harness.js';
 import { diagnose } from './operator.js';
 import { Scene } from './scene.js';
@@ -99,7 +101,89 @@ it('a follower that applies too slowly reports its age in the end', async () => 
   expect(scene.freshnessOf(a).staleMs).toBeLessThan(scene.trueAgeMs(a) + 3_000);
 });
 
+describe('a follower on a thin link', () => {
+  async function startThin(share: number) {
+    const started = await start();
+    const { scene, leader, a } = started;
+    scene.value = Buffer.alloc(2_000);
+    return { ...started, link: scene.slowDown(leader, a, { bytesPerSecond: share * 6 * 2_000 }) };
+  }
+
+  it.each([0.33, 0.4])('that carries %f of the writes reports its true age from 10 s on', async (share) => {
+    const { scene, a, link } = await startThin(share);
+    const freshness = scene.freshnessOf(a);
+    const watch = scene.watchOf(a);
+    scene.observe = () => {
+      const ageMs = scene.trueAgeMs(a);
+      if (ageMs < 8_000) expect(freshness.staleMs).toBe(0);
+      if (ageMs > 10_000) expect(freshness.staleMs).toBeGreaterThanOrEqual(ageMs);
+      expect(freshness.staleMs).toBeLessThan(ageMs + 2_500);
+      expect(watch.uninformedMs).toBeLessThan(2_500);
+    };
+    await scene.run(40_000);
+    expect(scene.trueAgeMs(a)).toBeGreaterThan(20_000);
+    expect([freshness.isCutOff, a.running.isCurrent]).toEqual([true, false]);
+
+    scene.observe = () => {};
+    link.quality = {};
+    await scene.run(1_500);
+    expect([freshness.staleMs, freshness.isCutOff, a.running.isCurrent]).toEqual([0, false, true]);
+  });
+
+  it('is a condition during one large import, although it answers no query in time', async () => {
+    const { scene, leader, a } = await startThin(1);
+    const conditions = async () => {
+      const survey = new ClusterSurvey(leader.running, 'test').read();
+      await scene.run(3_000, { isIdle: true });
+      const { cluster } = await survey;
+      return findConditions({ cluster }, 0).map(({ kind, subject }) => `${kind} ${subject}`);
+    };
+    leader.put('import', Buffer.alloc(200_000));
+    expect(await conditions()).toEqual([]);
+    await scene.run(5_000, { isIdle: true });
+    expect(scene.freshnessOf(a).isCutOff).toBe(true);
+    expect(await conditions()).toEqual([`member-behind ${a.name}`]);
+    await scene.run(8_000, { isIdle: true });
+    expect(await conditions()).toEqual([]);
+  });
+});
+
 describe('no member reports an age', () => {
+  it('while a follower stays 3 s behind', async () => {
+    const { scene, leader, a } = await start();
+    const stale = watchStaleness(scene);
+    const link = scene.slowDown(leader, a, {});
+    // A sudden latency would be a silence.
+    for (let latencyMs = 100; latencyMs <= 3_000; latencyMs += 100) {
+      link.quality = { latencyMs };
+      await scene.run(200);
+    }
+    await scene.run(15_000);
+    expect([stale, scene.trueAgeMs(a) > 2_500]).toEqual([new Set(), true]);
+  });
+
+  it("while a follower's fsync takes 2 s", async () => {
+    const { scene, a } = await start(1_000, 3_000, { bounds: { inflightAppends: 2 } });
+    const stale = watchStaleness(scene);
+    a.stuckAt = (synced) => synced;
+    for (let writes = 0; writes < 8; writes++) {
+      await scene.run(2_000);
+      await a.finishWrite();
+    }
+    expect(stale).toEqual(new Set());
+  });
+
+  it('while all timers are late', async () => {
+    const { scene, cluster } = await start();
+    const stale = watchStaleness(scene);
+    for (const member of cluster.running) member.timerMs = 500;
+    for (let second = 0; second < 15; second++) {
+      await scene.run(1_000);
+      expect(cluster.running.filter(({ running }) => !running.isCurrent)).toEqual([]);
+    }
+    expect(stale).toEqual(new Set());
+  });
+
   it('in an idle cluster', async () => {
     const { scene } = await start();
     const stale = watchStaleness(scene);

@@ -1,7 +1,8 @@
 /** Holds the faults of one case, and judges the cluster from the outside while they last. */
 import { present } from '../../../src/base/assert.js';
 import { type TestMember, tickMs } from '../harness.js';
-import type { Case, Fault } from './cases.js';
+import { leaveMs } from './busy-watch.js';
+import type { Case, Delay, Fault } from './cases.js';
 import { diagnose } from './operator.js';
 import { Scene } from './scene.js';
 
@@ -9,14 +10,15 @@ import { Scene } from './scene.js';
 const shortLog = { keepLogBytes: 2_000, bounds: { trimEntries: 8, trimPoints: 1, untruncatedLogBytes: 0 } };
 /** The end of the fault, in which the cluster must have settled. */
 const judgedMs = 5_000;
-/** The age at which our clients leave a member. */
-const leaveMs = 5_000;
+/** How long a starved member waits for its timers, or does not run at all. */
+const starvedMs = 1_500;
 /** The faults with which a member need not count toward a majority. */
 const disabling: readonly Fault[] = ['hung disk', 'wrong clock', 'full disk', 'crash', 'lost directory'];
 
 /** Returns the rules that were broken. */
 export async function play(plan: Case): Promise<string[]> {
-  const scene = await Scene.start(plan.electionMs, plan.ttlMs, { size: plan.voters, ...shortLog });
+  // A Raft snapshot would bypass a slow link.
+  const scene = await Scene.start(plan.electionMs, plan.ttlMs, { size: plan.voters, ...(!plan.delay && shortLog) });
   const { cluster } = scene;
   const members = [scene.leader, ...cluster.followers];
   for (let n = 0; n < plan.readReplicas; n++) {
@@ -38,13 +40,24 @@ export async function play(plan: Case): Promise<string[]> {
   }
 
   const broken = new Set<string>();
+  const delayed = plan.delay && memberAt(plan.delay.victim);
   scene.observe = () => {
-    for (const member of cluster.running) for (const problem of ageProblems(scene, member)) broken.add(problem);
+    for (const member of cluster.running) for (const problem of ageProblems(scene, member, cuts)) broken.add(problem);
+    if (!delayed || plan.delay?.kind !== 'pauses') return;
+    if (cluster.now % starvedMs === 0) delayed.resume();
+    else delayed.isPaused = true;
   };
   const endConnections = cluster.cut(cuts);
+  if (delayed && plan.delay) delay(scene, plan.delay.kind, delayed);
   if (victim && kind) await inflict(kind, victim, newcomer);
   await scene.run(plan.keepaliveMs);
   endConnections();
+  if (delayed) {
+    // A delay can leave every member slow without making any faulty, so only the ages are judged.
+    await scene.run(15_000);
+    for (const { name, fatal } of cluster.members) if (fatal) broken.add(`${name} failed: ${fatal}`);
+    return [...broken];
+  }
   // A disk counts as stalled after ten election timeouts, and its peers get 7 s to report the same.
   await scene.run(Math.max(10_000, 10 * plan.electionMs) + 12_000 + 4 * plan.electionMs);
   const from = cluster.now;
@@ -94,15 +107,36 @@ async function inflict(kind: Fault, victim: TestMember, newcomer: TestMember | u
   await victim.start();
 }
 
+function delay(scene: Scene, kind: Delay, victim: TestMember): void {
+  const { leader, cluster } = scene;
+  if (kind.startsWith('late timers')) victim.timerMs = starvedMs;
+  if (!kind.endsWith('link')) return;
+  // Three members write this twice per second each.
+  scene.value = Buffer.alloc(2_000);
+  for (const to of victim === leader ? cluster.followers : [victim]) {
+    scene.slowDown(leader, to, kind === 'long link' ? { latencyMs: 12_000 } : { bytesPerSecond: 4_000 });
+    scene.watchOf(to);
+  }
+}
+
 /** Checks that a member that serves reads has recent data, or reports at least its true age. */
-function ageProblems(scene: Scene, member: TestMember): string[] {
-  if (member.running.isBehind) return [];
+function ageProblems(scene: Scene, member: TestMember, cuts: readonly (readonly TestMember[])[]): string[] {
+  if (member.running.isBehind || member.isPaused) return [];
   const { staleMs } = scene.freshnessOf(member);
   const ageMs = scene.trueAgeMs(member);
-  const recentMs = 2_000 + Math.max(5_000, 2 * scene.electionMs) + (member.isStuck ? 10 * scene.electionMs : 0);
-  // A leader that is cut off is still followed for an election timeout.
-  const toleratedMs = staleMs === 0 ? recentMs : staleMs + scene.electionMs + 5 * tickMs;
-  return ageMs > toleratedMs ? [`${member.name} ${staleMs === 0 ? 'claims to be fresh' : 'understates its age'}`] : [];
+  const slowLinks = scene.slowLinks.filter(({ to }) => to === member);
+  if (slowLinks.length > 0 && scene.watchOf(member).uninformedMs > 2_500) return [`${member.name} keeps a busy watch`];
+  if (staleMs > 0) return staleMs < ageMs ? [`${member.name} understates its age`] : [];
+  const limitMs = Math.max(5_000, 2 * scene.electionMs) + (member.isStuck ? 10 * scene.electionMs : 0);
+  // A member that applies nothing learns within 2 s that it lacks something. One that makes progress gets twice the time.
+  if (ageMs <= (slowLinks.length > 0 ? 2 * limitMs + tickMs : limitMs + 2_000) + member.timerMs) return [];
+  // If all news arrives late, a member cannot tell its own lag from that of the whole cluster.
+  const informs = (peer: TestMember) =>
+    scene.trueAgeMs(peer) < 1_000 &&
+    !slowLinks.some(({ from }) => from === peer) &&
+    !cuts.some(([from, to]) => from === peer && to === member);
+  const canKnow = slowLinks.length === 0 || scene.cluster.running.some(informs);
+  return canKnow ? [`${member.name} claims to be fresh`] : [];
 }
 
 function hasClique<T>(candidates: readonly T[], size: number, areConnected: (a: T, b: T) => boolean): boolean {

@@ -1,10 +1,12 @@
-/** Real replicas in virtual time, with a client and a reader on each. It replaces `performance.now` during a test. */
-import { onTestFinished } from 'vitest';
+/** Real replicas in virtual time, with a client and a reader on each. It replaces `performance.now` and `setInterval`. */
+import { onTestFinished, vi } from 'vitest';
 import { present } from '../../../src/base/assert.js';
 import type { LeaseId } from '../../../src/base/ids.js';
 import type { MemberReplica } from '../../../src/replica/replica.js';
 import { Freshness } from '../../../src/server/call/freshness.js';
 import { MemoryCluster, type Options, put, type RecordedResponse, type TestMember, tickMs } from '../harness.js';
+import { BusyWatch } from './busy-watch.js';
+import { type LinkQuality, SlowLink } from './slow-link.js';
 
 const lease = 'renewed' as LeaseId;
 const checkMs = 250;
@@ -22,6 +24,10 @@ export class Scene {
   /** When each version of the key was first acknowledged or visible on any member. */
   private readonly versionTimes: number[] = [0];
   private readonly freshness = new Map<MemberReplica, Freshness>();
+  private readonly watches = new Map<MemberReplica, BusyWatch>();
+  readonly slowLinks: SlowLink[] = [];
+  /** The value of each write. */
+  value: string | Uint8Array = 'value';
   /** Called on every tick. */
   observe = (): void => {};
 
@@ -34,7 +40,9 @@ export class Scene {
   static async start(electionMs = 1_000, ttlMs = 3_000, options: Options = {}): Promise<Scene> {
     const cluster = await MemoryCluster.start({ electionTicks: electionMs / tickMs, comparesClocks: true, ...options });
     Object.defineProperty(performance, 'now', { value: () => cluster.now, configurable: true });
+    vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] });
     onTestFinished(async () => {
+      vi.useRealTimers();
       Reflect.deleteProperty(performance, 'now');
       for (const member of cluster.running) await member.crash();
     });
@@ -59,10 +67,22 @@ export class Scene {
     const known = this.freshness.get(running);
     if (known) return known;
     // Restarted members are this old at most.
-    const freshness = new Freshness(running, { electionMs: this.electionMs, ageAtStartMs: this.cluster.now });
+    const freshness = new Freshness(running, { ageAtStartMs: this.cluster.now });
     this.freshness.set(running, freshness);
-    freshness.start();
     return freshness;
+  }
+
+  /** Opens the watch on the first call. */
+  watchOf(member: TestMember): BusyWatch {
+    const watch = this.watches.get(member.running) ?? new BusyWatch(this.freshnessOf(member));
+    this.watches.set(member.running, watch);
+    return watch;
+  }
+
+  slowDown(from: TestMember, to: TestMember, quality: LinkQuality): SlowLink {
+    const link = new SlowLink(this.cluster, from, to, quality);
+    this.slowLinks.push(link);
+    return link;
   }
 
   /** The time since another member first had a write that this one lacks. */
@@ -77,19 +97,23 @@ export class Scene {
     const roundMs = Math.min(500, tickMs * Math.floor(this.ttlMs / 3 / tickMs));
     for (const end = cluster.now + ms; cluster.now < end; ) {
       if (!isIdle && cluster.now % roundMs === 0) this.sendRound();
+      for (const link of this.slowLinks) link.tick();
       await cluster.tick();
       for (const member of cluster.running) {
         while (this.versionTimes.length <= member.versionOf('key')) this.versionTimes.push(cluster.now);
-        if (cluster.now % checkMs === 0) this.freshnessOf(member).check();
+        if (!member.isPaused && cluster.now % Math.max(checkMs, member.timerMs) === 0) this.freshnessOf(member).check();
+        this.watches.get(member.running)?.tick(member.running.machine.revision);
       }
+      if (this.watches.size > 0 && cluster.now % checkMs === 0) vi.advanceTimersByTime(checkMs);
       this.observe();
     }
   }
 
   private sendRound(): void {
     for (const member of this.cluster.running) {
+      if (member.isPaused) continue;
       this.keepAlives.push(member.submit({ kind: 'leaseKeepAlive', ids: [lease] }, 1_000));
-      this.attempts.push({ at: this.cluster.now, member, write: member.submit(put('key'), 1_000) });
+      this.attempts.push({ at: this.cluster.now, member, write: member.submit(put('key', this.value), 1_000) });
     }
   }
 }

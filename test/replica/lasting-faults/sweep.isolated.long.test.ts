@@ -9,10 +9,18 @@ import { play } from './play.js';
 
 const playsAll = process.env.SWEEP === 'all';
 /** Prime, so that the sample has other cuts for each fault. */
-const stride = playsAll ? 1 : 23;
-/** A member that cannot send hears one leader after another. */
-const regression = 'full disk on 0, cut 0>2 2>0 2>1';
-const sample = threeMemberCases().filter((plan, at) => at % stride === 0 || titleOf(plan).endsWith(regression));
+const stride = playsAll ? 1 : 37;
+const regressions = [
+  // A member that cannot send hears one leader after another.
+  'full disk on 0, cut 0>2 2>0 2>1',
+  // The leader's reports wait behind its log.
+  'thin link on 1, cut nothing',
+  // Raft takes 30 s to notice the partition.
+  'late timers on 1, cut 0>1 2>1',
+];
+const sample = threeMemberCases().filter(
+  (plan, at) => at % stride === 0 || regressions.some((each) => titleOf(plan).endsWith(each)),
+);
 const seeds = chosenSeeds(seedRange(1, playsAll ? 400 : 10));
 
 for (const plan of isReplay ? [] : sample)

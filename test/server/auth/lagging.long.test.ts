@@ -53,11 +53,12 @@ it.each([
       client
         .call(configService.list, { namespace: 'prod' }, {}, Metadata.fromHttp2Headers({ authorization }))
         .catch(({ reason }) => reason);
-    Object.assign(replica, { quorum: false, leader: 99, staleSinceMs: performance.now() });
+    Object.assign(replica, { quorum: false, leader: 99 });
+    replica.recency.markStale();
     expect(await outcome()).toBe('MEMBER_STARTING');
     // A member that has fallen behind is cut off as well, although it hears from the leader.
     const lag = { isDisconnected: false, missesCommits: true };
-    const trailing = vi.spyOn(replica, 'status').mockReturnValue({ ...replica.status(), lag, outdatedMs: 6_000 });
+    const trailing = vi.spyOn(replica, 'status').mockReturnValue({ ...replica.status(), lag });
     expect(await outcome()).toBe(denial);
     trailing.mockRestore();
     replica.loseLeader();

@@ -396,9 +396,9 @@ export const discoveryBugs: readonly Mutant[] = [
     why: 'Its state ages during a partition, and only a read barrier shows by how much.',
     edits: [
       {
-        file: 'src/replica/catch-up-tracker.ts',
-        find: 'if (!hasLeader || !this.isCurrent) {',
-        replace: 'if (!this.isCurrent) {',
+        file: 'src/replica/monitor/recency.ts',
+        find: 'Math.min(this.ledAt, reported.oldestAt, committed.oldestAt)',
+        replace: 'Math.min(reported.oldestAt, committed.oldestAt)',
       },
     ],
     seeds: 60,

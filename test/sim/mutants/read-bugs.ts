@@ -35,9 +35,9 @@ export const readBugs: readonly Mutant[] = [
     edits: [
       {
         file: 'src/core/raft/read-index.ts',
-        find: '    raft.waitingReads.push({ from: raft.id, token });',
+        find: '    raft.waitingReads.push({ from: raft.id, token, canWait });',
         replace:
-          '    (raft.roundReads.length > 0 ? raft.roundReads : raft.waitingReads).push({ from: raft.id, token });',
+          '    (raft.roundReads.length > 0 ? raft.roundReads : raft.waitingReads).push({ from: raft.id, token, canWait });',
       },
       {
         file: 'src/core/raft/read-index.ts',
@@ -74,6 +74,23 @@ export const readBugs: readonly Mutant[] = [
       },
     ],
     seeds: 50,
+  },
+  {
+    name: 'age-from-arrival',
+    plants: 'A member dates its state by the arrival of a read index, and not by its request.',
+    why: 'On a slow link the reply waits behind the log, so an old state would look new.',
+    edits: [
+      {
+        file: 'src/replica/monitor/recency.ts',
+        find: 'this.readIndexes.add(index, sentAt);',
+        replace: 'this.readIndexes.add(index, this.now);',
+      },
+    ],
+    seeds: 0,
+    unit: {
+      test: 'test/replica/lasting-faults/sweep.isolated.long.test.ts',
+      because: 'only the sweep judges the age that a member reports',
+    },
   },
   {
     name: 'stale-read-after-pause',

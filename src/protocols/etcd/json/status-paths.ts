@@ -33,7 +33,7 @@ export function serveProbes(side: HttpServer, calls: Calls, isServing: () => boo
     },
     linearizable_read: (response) => {
       if (replica.differsFromMajority) return "the member's data has diverged from the majority";
-      return isServing() ? confirm(calls, response) : 'the member has no leader, or is starting or stopping';
+      return isServing() ? confirm(calls, response) : unreadyReason(calls);
     },
     non_learner: () => (isLearner() ? 'the member is a learner' : undefined),
   };
@@ -79,6 +79,13 @@ async function healthProblem(calls: Calls, query: URLSearchParams, response: Ser
   if (calls.replica.status().leader === undefined) return 'RAFT NO LEADER';
   const problem = await confirm(calls, response);
   return problem && `RANGE ERROR:${problem}`;
+}
+
+function unreadyReason({ replica, balancer }: Calls): string {
+  const { lag } = replica.status();
+  if (lag?.isDisconnected) return 'the member hears from the leader, but cannot send to it';
+  if (!lag && !balancer.isLagging) return 'the member has no leader, or is starting or stopping';
+  return `the member trails the leader, and its state is up to ${Math.ceil(replica.recency.ageMs / 1_000)} s old`;
 }
 
 function corruptionOf({ replica: { differsFromMajority, alarms, memberId } }: Calls): Problem {

@@ -7,7 +7,6 @@ import type { LoginSession } from '../../../core/machine/auth/ended-sessions.js'
 import { need } from '../../../core/model/grant.js';
 import type { Replica } from '../../../replica/types.js';
 import type { WatchPosition } from '../../../replica/watch/subscriptions.js';
-import { staleMsOf } from '../../../server/call/freshness.js';
 import { quickResultOf, type SharedJobs } from '../../../server/call/shared-jobs.js';
 import type { Attachment, NacosConnection } from '../connection.js';
 import { EncodedJson } from '../payload.js';
@@ -274,7 +273,7 @@ export class ConnectionSubscriptions implements Attachment {
 
   /** Go and Python drop a list unless its time is later than the last, which Python remembers across restarts. */
   fieldsOf(query: ListQuery, hosts: EncodedHosts): object {
-    this.lastRefTime = Math.max(Date.now() - staleMsOf(this.pusher.replica), this.lastRefTime + 1);
+    this.lastRefTime = Math.max(Date.now() - this.pusher.replica.recency.staleMs, this.lastRefTime + 1);
     const parts = serviceInfo(query.service.name, query, hosts, this.lastRefTime, this.connection.setup.clientVersion);
     return { serviceInfo: new EncodedJson(parts) };
   }

@@ -61,6 +61,17 @@ describe('readiness', () => {
     });
   });
 
+  test.each([
+    [false, 'the member trails the leader, and its state is up to 12 s old'],
+    [true, 'the member hears from the leader, but cannot send to it'],
+  ])('says why a member that hears the leader does not keep up', async (isDisconnected, reason) => {
+    const { replica } = api;
+    replica.leaderContactAgeMs = 11_500;
+    const status = { ...replica.status(), lag: { isDisconnected, missesCommits: true } };
+    replica.status = () => status;
+    expect(await read('/readyz')).toMatchObject({ status: 503, text: expect.stringContaining(reason) });
+  });
+
   test('can exclude a check or run a single one', async () => {
     api.replica.leader = undefined;
     expect((await read('/readyz?exclude=nothing&exclude=linearizable_read')).status).toBe(200);

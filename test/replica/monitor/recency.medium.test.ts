@@ -1,9 +1,9 @@
-/** When a member is current, and what its peers make of that. */
+/** A member's age, when it is current, and what its peers make of that. */
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { since } from '../../src/base/levels.js';
-import { StatusReport } from '../../src/wire/proto/gen/internal.js';
-import type { Delivery } from '../support/memory-transport.js';
-import { MemoryCluster, type TestMember, tickMs } from './harness.js';
+import { since } from '../../../src/base/levels.js';
+import { StatusReport } from '../../../src/wire/proto/gen/internal.js';
+import type { Delivery } from '../../support/memory-transport.js';
+import { MemoryCluster, type TestMember, tickMs } from '../harness.js';
 
 const limitTicks = 3_000 / tickMs;
 let cluster: MemoryCluster;
@@ -15,6 +15,7 @@ beforeEach(async () => {
   await cluster.until('all are current', () => cluster.members.every(({ running }) => running.isCurrent));
   leader = await cluster.elected();
   [member] = cluster.followers as [TestMember];
+  await cluster.tick(2);
 });
 afterEach(() => cluster.stop());
 
@@ -102,15 +103,43 @@ it('ends with a pause of the process, before its next tick', async () => {
   await cluster.until('it is current', () => member.running.isCurrent, 2);
 });
 
-it('costs no messages while the member keeps up', async () => {
-  let barriers = 0;
-  cluster.passes = ({ message }) => {
-    if (message?.kind === 'readIndexRequest') barriers++;
+it('costs one request per second, and no heartbeat or entry, while the member keeps up', async () => {
+  const sent: string[] = [];
+  cluster.passes = ({ from, to, message }) => {
+    if (message && (from === member.id || to === member.id)) sent.push(message.kind);
     return true;
   };
-  await write('key');
-  await expectDuring(3 * limitTicks, true);
-  expect(barriers).toBe(0);
+  const count = (kind: string) => sent.filter((each) => each === kind).length;
+  await expectDuring(10_000 / tickMs, true);
+  expect([count('readIndexRequest'), count('heartbeat'), count('appendRequest')]).toEqual([10, 100, 0]);
+  expect(member.running.recency.ageMs).toBeLessThan(1_250);
+});
+
+it("needs no requests of its own beside its clients' reads", async () => {
+  cluster.passes = ({ from, message }) => {
+    if (from === member.id && message?.kind === 'readIndexRequest') expect(message.canWait).toBeUndefined();
+    return true;
+  };
+  for (let i = 0; i < 6; i++) {
+    member.read('key');
+    await cluster.settle();
+    expect(member.running.recency.ageMs).toBe(0);
+    await cluster.tick(10);
+  }
+});
+
+it('dates a late reply by its request', async () => {
+  const replies: Delivery[] = [];
+  cluster.passes = (delivery) =>
+    !(delivery.to === member.id && delivery.message?.kind === 'readIndexReply' && replies.push(delivery));
+  member.read('key');
+  await cluster.settle();
+  await cluster.tick(20_000 / tickMs);
+  // Slow barriers alone are no reason to send clients away.
+  expect(member.running).toMatchObject({ isCurrent: true, recency: { staleMs: 0, isCutOff: false } });
+  expect(member.running.recency.ageMs).toBeGreaterThan(20_000);
+  replies[0]?.run();
+  expect(member.running.recency.ageMs).toBe(20_000);
 });
 
 it('tells older versions to take over its checks, and newer ones that the quorum can still count on it', async () => {
