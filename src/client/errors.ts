@@ -1,11 +1,14 @@
 /** Converts gRPC failures into a QuorateError and a retry decision. */
 
+import { types } from 'node:util';
 import { Code, isDenial, QuorateError, type Reason, reasons } from '../base/errors.js';
 import type { CallEnd } from '../net/grpc/call-headers.js';
 import { ErrorInfo, RetryInfo, Status } from '../wire/proto/gen/rpc.js';
 
 export interface CallFailure extends Omit<CallEnd, 'metadata'> {
   readonly metadata: Pick<CallEnd['metadata'], 'get'>;
+  /** True if the call was waiting for a connection attempt that was then given up. */
+  readonly isAbandoned?: boolean;
 }
 
 export interface Failure {
@@ -96,7 +99,7 @@ function richDetails(failed: CallFailure): RichDetails | undefined {
   const rich: RichDetails = {};
   try {
     for (const { type_url: type, value } of Status.decode(details).details) {
-      if (!(value instanceof Uint8Array)) continue;
+      if (!types.isUint8Array(value)) continue;
       if (type === errorInfoType) rich.error ??= errorOf(failed, ErrorInfo.decode(value));
       else if (type === retryInfoType) rich.retryAfterMs = retryAfter(RetryInfo.decode(value));
     }

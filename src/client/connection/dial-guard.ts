@@ -33,8 +33,12 @@ export class DialGuard {
 
 function newController(): AbortController {
   const controller = new AbortController();
-  // Each address of a name adds a listener.
-  setMaxListeners(0, controller.signal);
+  try {
+    // Each address of a name adds a listener.
+    setMaxListeners(0, controller.signal);
+  } catch {
+    // Test environments such as jsdom have a class of their own, which Node rejects here and which has no limit.
+  }
   return controller;
 }
 
