@@ -14,6 +14,8 @@ interface Pipe {
 const heldLimit = 1 << 20;
 
 export class Link {
+  /** The number of connections so far. */
+  accepted = 0;
   private server: Server | undefined;
   private readonly pipes = new Set<Pipe>();
   /** The blocked directions, by sender. Bytes wait, as they do in TCP when every packet is lost. */
@@ -59,6 +61,12 @@ export class Link {
     this.pipes.clear();
   }
 
+  /** Drops all traffic on the connections so far without closing them, like a NAT that has lost its state. */
+  forget(): void {
+    for (const { caller, listener } of this.pipes)
+      for (const socket of [caller, listener]) socket.removeAllListeners('data');
+  }
+
   block(sender: Side): void {
     this.shut.add(sender);
   }
@@ -83,6 +91,7 @@ export class Link {
     const listener = connect(this.target, this.targetHost);
     const pipe = { caller, listener };
     this.pipes.add(pipe);
+    this.accepted++;
     const end = () => {
       caller.destroy();
       listener.destroy();

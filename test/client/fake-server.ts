@@ -61,20 +61,22 @@ export interface FakeBulk {
 export class FakeMember {
   private server: Server | undefined;
   private port = 0;
+  private host = '127.0.0.1';
   private readonly registrations: ((server: Server) => void)[] = [];
   /** Handlers by RPC path. A new handler replaces the previous one. */
   private readonly handlers = new Map<string, unknown>();
 
-  static async start(): Promise<FakeMember> {
+  static async start(host = '127.0.0.1', port?: number): Promise<FakeMember> {
     const member = new FakeMember();
+    member.host = host;
     // A reserved port, so that no other test's server answers on it while this member is killed.
-    member.port = await freePort();
+    member.port = port ?? (await freePort());
     await member.listen();
     return member;
   }
 
   get address(): string {
-    return `127.0.0.1:${this.port}`;
+    return `${this.host}:${this.port}`;
   }
 
   /** Starts the server, or restarts it on the same port. */
@@ -83,7 +85,7 @@ export class FakeMember {
     for (const register of this.registrations) register(server);
     this.server = server;
     await new Promise<void>((resolve, reject) => {
-      server.bindAsync(`127.0.0.1:${this.port}`, ServerCredentials.createInsecure(), (error) => {
+      server.bindAsync(this.address, ServerCredentials.createInsecure(), (error) => {
         if (error) reject(error);
         else resolve();
       });

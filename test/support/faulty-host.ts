@@ -74,9 +74,9 @@ export class FaultyHost {
 
 export const droppingAddress = '127.0.0.3';
 
-/** Replaces the system's resolver until the end of the test. Every name has the address that `lookUp` returns. */
-export function resolveWith(lookUp: () => Promise<string>): void {
-  const all = async (): Promise<LookupAddress[]> => [{ address: await lookUp(), family: 4 }];
+/** Replaces the system's resolver until the end of the test. Every name has the addresses that `lookUp` returns. */
+export function resolveWith(lookUp: () => Promise<string | string[]>): void {
+  const all = async (): Promise<LookupAddress[]> => [await lookUp()].flat().map((address) => ({ address, family: 4 }));
   const { lookup } = dns;
   const withCallback = (host: string, options: object, done: (error: unknown, found?: LookupAddress[]) => void) =>
     host.endsWith('.test') ? void all().then((found) => done(null, found), done) : lookup(host, options, done as never);

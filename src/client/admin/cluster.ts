@@ -17,8 +17,9 @@ import {
 } from '../../wire/proto/gen/quorate.js';
 import { addAbortListener, removeAbortListener } from '../abort-listeners.js';
 import type { Connection } from '../connection/connection.js';
+import type { Endpoint } from '../connection/endpoint.js';
 import type { RpcResponse } from '../connection/ring.js';
-import { cancelled, failureOf } from '../errors.js';
+import { cancelled, type Failure, failureOf } from '../errors.js';
 import type { CallOptions } from '../options.js';
 
 /** Options for `cluster.status`. */
@@ -231,11 +232,29 @@ export class ClusterClient {
     readonly signal?: AbortSignal | undefined;
   }): AsyncGenerator<Uint8Array, string, undefined> {
     if (this.connection.closed) throw cancelled('the client is closed');
-    // The stream is not retried, so first make a cheap request that logs in or renews the session.
+    // A stream that was sent is not retried, so first make a cheap request that logs in or renews the session.
     const { identity } = this.connection;
     if (identity.hasSecret) await this.members(options);
-    const endpoint = this.connection.ring.preferred;
-    const stream = endpoint.transport.serverStream(clusterService.snapshot, {}, identity.metadata);
+    const { ring } = this.connection;
+    let endpoint = ring.preferred;
+    for (let tried = 1; ; tried++) {
+      const outcome = yield* this.snapshotFrom(endpoint, options);
+      if (typeof outcome === 'string') return outcome;
+      if (!outcome.isUnsent || tried >= ring.size) throw outcome.error;
+      endpoint = ring.failOver(endpoint, outcome.error.message);
+    }
+  }
+
+  private async *snapshotFrom(
+    endpoint: Endpoint,
+    options: Pick<CallOptions, 'signal'> | undefined,
+  ): AsyncGenerator<Uint8Array, string | Failure, undefined> {
+    const stream = endpoint.transport.serverStream(
+      clusterService.snapshot,
+      {},
+      this.connection.identity.metadata,
+      true,
+    );
     const stop = { close: () => stream.cancel() };
     const waiting = this.connection.stalls.expectResponse();
     this.connection.adopt(stop);
@@ -251,7 +270,8 @@ export class ClusterClient {
     } catch (error) {
       if (options?.signal?.aborted || this.connection.closed)
         throw cancelled('the snapshot was aborted', options?.signal);
-      throw isCallFailure(error) ? failureOf(error, endpoint.address).error : error;
+      if (isCallFailure(error)) return failureOf(error, endpoint.address);
+      throw error;
     } finally {
       waiting.cancel();
       removeAbortListener(options?.signal, stop.close);

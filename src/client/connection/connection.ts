@@ -125,7 +125,7 @@ export class Connection {
     secureContext(tls);
     this.pacer = opaque(new Pacer(fullTuning.acknowledgeMs));
     const host: RingHost = {
-      open: (address) => open(address, tls, fullTuning),
+      open: (address, arrange) => open(address, tls, fullTuning, arrange),
       credentials: () => this.identity.metadata,
       onMembershipChange: () => this.refreshMembers(),
       onExcess: () => rebalances && this.rebalancer.onExcess(),

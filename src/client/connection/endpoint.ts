@@ -8,6 +8,8 @@ import type { Transport } from './transport.js';
 export class Endpoint {
   /** True once a member has responded at this address. */
   hasResponded = false;
+  /** When the last response arrived, by performance.now(). Undefined if its connection has been given up. */
+  heardAt: number | undefined;
   lastHeader: ResponseHeader | undefined;
   /** The cluster that last responded here, even if only to a probe (known-cluster.ts). */
   cluster: string | undefined;

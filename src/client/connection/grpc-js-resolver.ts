@@ -5,11 +5,13 @@
 import { type ChannelOptions, experimental, type StatusObject } from '@grpc/grpc-js';
 import type { DialGuard } from './dial-guard.js';
 import { LastAddresses } from './last-addresses.js';
+import { type Arrange, asResolved } from './name-addresses.js';
 
 type Endpoints = experimental.Endpoint[];
 
 const scheme = 'quorate-member';
 const addressesOption = 'quorate.last_addresses';
+const arrangeOption = 'quorate.arrange_addresses';
 const guardOption = 'quorate.dial_guard';
 /** As in grpc-js. Without a limit, a failed connection and the lookup that it asks for would trigger each other. */
 const minLookupIntervalMs = 30_000;
@@ -20,13 +22,17 @@ export interface Target {
 }
 
 /** Returns the target for all clients of one "host:port". */
-export function targetOf(address: string): Target {
+export function targetOf(address: string, arrange = asResolved): Target {
   experimental.registerResolver(scheme, MemberResolver);
   const addresses = new LastAddresses<Endpoints>();
   return {
     uri: `${scheme}:${address}`,
-    optionsFor: (guard) => ({ [addressesOption]: addresses, [guardOption]: guard }),
+    optionsFor: (guard) => ({ [addressesOption]: addresses, [arrangeOption]: arrange, [guardOption]: guard }),
   };
+}
+
+function ipOf({ addresses: [first] }: experimental.Endpoint): string {
+  return first && 'host' in first ? first.host : '';
 }
 
 class MemberResolver implements experimental.Resolver {
@@ -51,10 +57,13 @@ class MemberResolver implements experimental.Resolver {
       if (this.lookup === lookup) this.listener(result, {}, null, '');
     };
     const guard: DialGuard = this.options[guardOption];
+    const arrange: Arrange = this.options[arrangeOption];
     const onResolved = (endpoints: Endpoints) =>
       report(
         experimental.statusOrFromValue(
-          endpoints.map((each) => ({ addresses: each.addresses.map((address) => guard.guardAddress(address)) })),
+          arrange(endpoints, ipOf).map((each) => ({
+            addresses: each.addresses.map((address) => guard.guardAddress(address)),
+          })),
         ),
       );
     const addresses: LastAddresses<Endpoints> = this.options[addressesOption];

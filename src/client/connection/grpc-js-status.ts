@@ -2,7 +2,7 @@
 import { type StatusObject, status } from '@grpc/grpc-js';
 import type { CallFailure } from '../errors.js';
 
-export type CallStatus = StatusObject & Pick<CallFailure, 'isUnsent'>;
+export type CallStatus = StatusObject & Pick<CallFailure, 'isUnsent' | 'isAbandoned'>;
 
 /** The details of a call whose connection attempt was abandoned, or took too long for it. */
 export const connectTimedOut = 'timed out connecting';
@@ -19,7 +19,7 @@ export function withUnsent(ended: StatusObject): CallStatus {
   if (code === status.DEADLINE_EXCEEDED && stillConnecting.test(details)) return { ...ended, isUnsent: true };
   if (code !== status.UNAVAILABLE) return ended;
   if (notResolved.test(details)) return unsent(ended, 'name resolution failed');
-  if (details === closedEarly) return unsent(ended, connectTimedOut);
+  if (details === closedEarly) return { ...unsent(ended, connectTimedOut), isAbandoned: true };
   const found = notConnected.exec(details);
   return found ? unsent(ended, found[1] ?? details) : ended;
 }

@@ -11,13 +11,13 @@ import {
 import { limits } from '../../base/limits.js';
 import type { SentMetadata } from '../../net/grpc/call-headers.js';
 import type { Tuning } from '../options.js';
+import { DeferredStream } from './deferred-stream.js';
 import type { DialGuard } from './dial-guard.js';
 import { type Target, targetOf } from './grpc-js-resolver.js';
-import { connectTimedOut } from './grpc-js-status.js';
 import { opaque } from './opaque.js';
 import { type ChannelCallOptions, connectionDropped, ProbedChannel } from './probed-channel.js';
 import { hostOf, type LoadedTls, loadTls, pem, type TlsOptions } from './tls.js';
-import type { Cancellable, OpenTransport } from './transport.js';
+import type { Cancellable, OpenTransport, ResponseStream } from './transport.js';
 
 const identity = (bytes: Buffer): Buffer => bytes;
 
@@ -60,15 +60,26 @@ function openChannel(address: string, target: Target, tls: TlsOptions | undefine
   return new ProbedChannel(open, tuning, tls && haveCredentialsChanged);
 }
 
-export const grpcJsTransport: OpenTransport = (address, tls, tuning) => {
-  const target = targetOf(address);
+export const grpcJsTransport: OpenTransport = (address, tls, tuning, arrange) => {
+  const target = targetOf(address, arrange);
   const channel = openChannel(address, target, tls, tuning);
   let slowLinkChannel: ProbedChannel | undefined;
   let isClosed = false;
-  const clientFor = (request: Buffer): Client => {
-    if (!dropped.has(request)) return channel.client;
+  const channelFor = (request: Buffer): ProbedChannel => {
+    if (!dropped.has(request)) return channel;
     slowLinkChannel ??= openChannel(address, target, tls, { ...tuning, pingTimeoutMs: slowLinkPingTimeoutMs });
-    return slowLinkChannel.client;
+    return slowLinkChannel;
+  };
+  const stream = <Req, Res, Opened extends ResponseStream<Res>>(open: (client: Client) => Opened) => {
+    if (channel.connection !== undefined) return opaque(open(channel.client));
+    const deferred = new DeferredStream<Req, Res>();
+    const hasLost = channel.lossDetector();
+    const start = (): true => {
+      deferred.start(open(channel.client), (failure) => hasLost(failure) && start());
+      return true;
+    };
+    start();
+    return deferred;
   };
   return {
     get connection() {
@@ -78,17 +89,18 @@ export const grpcJsTransport: OpenTransport = (address, tls, tuning) => {
       const lateAt = performance.now() + tuning.pingTimeoutMs;
       const options: ChannelCallOptions = { deadline, isPinned };
       let isCancelled = false;
+      const used = channelFor(request);
+      const hasLost = used.lossDetector();
       const send = (): Cancellable =>
-        clientFor(request).makeUnaryRequest(path, identity, response.decode, request, metadataOf(sent), options, onEnd);
+        used.client.makeUnaryRequest(path, identity, response.decode, request, metadataOf(sent), options, onEnd);
       const onEnd: typeof done = (failure, reply) => {
         if (failure?.details === connectionDropped && performance.now() >= lateAt) dropped.add(request);
-        // The call waited for an attempt that another one has replaced.
-        if (isPinned && failure?.isUnsent && failure.details === connectTimedOut && !isClosed && !isCancelled)
-          call = send();
+        // A pinned call also outlasts an attempt that has timed out.
+        const isResent = failure && (isPinned ? failure.isAbandoned && !isClosed : hasLost(failure));
+        if (isResent && !isCancelled) call = send();
         else done(failure, reply);
       };
       let call = send();
-      if (!isPinned) return call;
       return {
         cancel: () => {
           isCancelled = true;
@@ -96,18 +108,14 @@ export const grpcJsTransport: OpenTransport = (address, tls, tuning) => {
         },
       };
     },
-    serverStream: (method, request, sent) =>
-      opaque(
-        channel.client.makeServerStreamRequest(
-          method.path,
-          method.request.encode,
-          method.response.decode,
-          request,
-          metadataOf(sent),
-        ),
-      ),
+    serverStream: ({ path, request, response }, message, sent, isPinned) => {
+      const options: ChannelCallOptions = { isPinned };
+      return stream((client) =>
+        client.makeServerStreamRequest(path, request.encode, response.decode, message, metadataOf(sent), options),
+      );
+    },
     duplexStream: ({ path, request, response }, sent) =>
-      opaque(channel.client.makeBidiStreamRequest(path, request.encode, response.decode, metadataOf(sent))),
+      stream((client) => client.makeBidiStreamRequest(path, request.encode, response.decode, metadataOf(sent))),
     disconnect: () => {
       channel.disconnect();
       slowLinkChannel?.disconnect();

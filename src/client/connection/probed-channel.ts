@@ -12,6 +12,7 @@ import {
   type StatusObject,
   status,
 } from '@grpc/grpc-js';
+import type { CallFailure } from '../errors.js';
 import type { Tuning } from '../options.js';
 import type { DialGuard } from './dial-guard.js';
 import { type CallStatus, connectTimedOut, isOutOfStreamIds, unsent, withUnsent } from './grpc-js-status.js';
@@ -61,6 +62,15 @@ export class ProbedChannel {
 
   get connection(): number | undefined {
     return this.redialer.connection;
+  }
+
+  /**
+   * Call this before a call starts. The result tells from the call's failure whether it has only waited for an attempt
+   * that lost to another, or was replaced by one. The call should then start again.
+   */
+  lossDetector(): (failure: CallFailure) => boolean {
+    const { timeouts } = this.redialer;
+    return ({ isAbandoned = false }) => isAbandoned && !this.isClosed && timeouts === this.redialer.timeouts;
   }
 
   disconnect(): void {

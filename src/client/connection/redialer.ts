@@ -21,6 +21,8 @@ export class Redialer {
   /** The client for new calls. While attempts are in progress, it is the oldest of them. */
   private current: GuardedClient;
   private readonly dial: HedgedDial<GuardedClient>;
+  /** The number of attempts that have reached their limit. */
+  timeouts = 0;
   private isClosed = false;
   /** A client connects again after a GOAWAY, so it does not identify a connection. */
   private connections = 0;
@@ -162,6 +164,7 @@ export class Redialer {
 
   /** The attempt has taken longer than any backoff, so none follows. */
   private onTimeout(): void {
+    this.timeouts++;
     if (!this.dial.isActive) this.endWait();
     this.hasFailed = true;
   }

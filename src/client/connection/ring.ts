@@ -11,6 +11,7 @@ import { warn } from '../warnings.js';
 import { Backoff } from './backoff.js';
 import { Endpoint } from './endpoint.js';
 import { clusterOf, KnownCluster, otherClusterWarning, type Verdict } from './known-cluster.js';
+import { type Arrange, NameAddresses } from './name-addresses.js';
 import type { Transport } from './transport.js';
 import { VerifiedTransport } from './verified-transport.js';
 
@@ -20,7 +21,7 @@ export interface RpcResponse {
 }
 
 export interface RingHost {
-  open(address: string): Transport;
+  open(address: string, arrange?: Arrange): Transport;
   /** The client's current credentials. */
   credentials(): SentMetadata;
   /** Called when a response shows that the membership has changed. */
@@ -38,7 +39,7 @@ export class Ring {
   cluster = new KnownCluster();
   /** When the client last gave up an endpoint that has never responded (failback.ts), by performance.now(). */
   failedBackAt = 0;
-  private endpoints: Endpoint[];
+  private endpoints: Endpoint[] = [];
   /** The addresses that the caller configured. They are kept even if the membership does not list them. */
   private readonly configured: ReadonlySet<string>;
   /** Endpoints that receive no new calls. Their calls in flight may still finish. */
@@ -62,7 +63,7 @@ export class Ring {
     readonly log: Log,
     readonly random: Random,
   ) {
-    this.endpoints = addresses.map((address, position) => new Endpoint(address, position, () => host.open(address)));
+    for (const address of addresses) this.configure(address);
     this.configured = new Set(addresses);
     // Start at a random endpoint, so that clients spread across the members.
     const start = random() * addresses.length;
@@ -102,6 +103,7 @@ export class Ring {
   /** Checks a response's header for a membership change and for a request to rebalance. */
   hear({ header }: RpcResponse, from: Endpoint): void {
     from.hasResponded = true;
+    from.heardAt = performance.now();
     if (header?.clusterId) this.noteCluster(header, from);
     if (header?.timelineId) this.lastHeader = header;
     const hash = header?.membersHash ?? 0;
@@ -130,8 +132,14 @@ export class Ring {
     return next.isForeign ? this.after(next) : next;
   }
 
+  /** Of the endpoints of one host name, prefers one that has responded. */
   find(address: string): Endpoint | undefined {
-    return this.endpoints.find((endpoint) => endpoint.address === address);
+    const all = this.findAll(address);
+    return all.find(({ hasResponded }) => hasResponded) ?? all[0];
+  }
+
+  findAll(address: string): Endpoint[] {
+    return this.endpoints.filter((endpoint) => endpoint.address === address);
   }
 
   isConfigured({ address }: Endpoint): boolean {
@@ -179,6 +187,20 @@ export class Ring {
       : next;
   }
 
+  /**
+   * Call this when a connection has gone silent. Whatever has lost it, such as a NAT while the process was frozen, has
+   * probably lost the other quiet ones too. Replacing them costs less than waiting on each in turn.
+   */
+  disconnectQuiet(except: Endpoint): void {
+    const quietSince = performance.now() - this.tuning.watchQuietMs;
+    for (const endpoint of this.endpoints) {
+      if (endpoint === except || endpoint.heardAt === undefined || endpoint.heardAt > quietSince) continue;
+      // Once is enough, so that members that are merely overloaded get no further connections.
+      endpoint.heardAt = undefined;
+      endpoint.transport.disconnect();
+    }
+  }
+
   backoff(): Backoff {
     return new Backoff(this.tuning.backoffStartMs, this.tuning.backoffCapMs, this.random);
   }
@@ -187,6 +209,15 @@ export class Ring {
   close(): Promise<unknown> | undefined {
     const finalRequests = [...this.endpoints, ...this.retired].flatMap((endpoint) => endpoint.close() ?? []);
     return finalRequests.length === 0 ? undefined : Promise.all(finalRequests);
+  }
+
+  private configure(address: string): void {
+    const add = (slot: number): void => {
+      const open = () => this.host.open(address, name.arrangeFor(slot));
+      this.endpoints.push(new Endpoint(address, this.endpoints.length, open));
+    };
+    const name = new NameAddresses(add);
+    add(0);
   }
 
   private learned(address: string): Endpoint {

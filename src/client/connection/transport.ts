@@ -7,6 +7,7 @@ import type { SentMetadata } from '../../net/grpc/call-headers.js';
 import type { Method } from '../../wire/proto/schema.js';
 import type { CallFailure } from '../errors.js';
 import type { Tuning } from '../options.js';
+import type { Arrange } from './name-addresses.js';
 import type { TlsOptions } from './tls.js';
 
 export interface Cancellable {
@@ -28,7 +29,7 @@ export interface DuplexStream<Req, Res> extends ResponseStream<Res> {
   end(): void;
 }
 
-/** A transport connects only for a call, also after a failed attempt, and never retries. */
+/** A transport connects only for a call, also after a failed attempt, and never sends a call twice. */
 export interface Transport {
   /** A value that identifies the connection that a new call would use, or undefined if it would need a new one. */
   readonly connection: unknown;
@@ -45,10 +46,12 @@ export interface Transport {
     done: (failure: CallFailure | null, response?: Res) => void,
     isPinned?: boolean,
   ): Cancellable;
+  /** @param isPinned True if the call should wait for a slow connection, for as long as an attempt lasts. */
   serverStream<Req extends object, Res extends object>(
     method: Method<Req, object, object, Res>,
     request: Req,
     metadata: SentMetadata,
+    isPinned?: boolean,
   ): ResponseStream<Res>;
   duplexStream<Req extends object, Res extends object>(
     method: Method<Req, object, object, Res>,
@@ -59,5 +62,13 @@ export interface Transport {
   close(): void;
 }
 
-/** @param address "host:port" */
-export type OpenTransport = (address: string, tls: TlsOptions | undefined, tuning: Tuning) => Transport;
+/**
+ * @param address "host:port"
+ * @param arrange orders the addresses of a host name
+ */
+export type OpenTransport = (
+  address: string,
+  tls: TlsOptions | undefined,
+  tuning: Tuning,
+  arrange?: Arrange,
+) => Transport;

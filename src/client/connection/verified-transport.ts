@@ -74,8 +74,9 @@ export class VerifiedTransport implements Transport {
     method: Method<Req, object, object, Res>,
     request: Req,
     metadata: SentMetadata,
+    isPinned?: boolean,
   ): ResponseStream<Res> {
-    return this.stream(() => this.inner.serverStream(method, request, metadata));
+    return this.stream(() => this.inner.serverStream(method, request, metadata, isPinned));
   }
 
   duplexStream<Req extends object, Res extends object>(

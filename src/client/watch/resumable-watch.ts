@@ -591,6 +591,8 @@ export class ResumableWatch<Req extends object, Res extends WatchResponse, Item,
     }
     const { ring } = this.connection;
     ring.log.debug({ from: this.endpoint.address, why: reason }, 'reconnecting a watch');
+    const wasSilent = error.reason === 'UNREACHABLE' && performance.now() - this.lastMessageAt > ring.tuning.progressMs;
+    if (wasSilent) ring.disconnectQuiet(this.endpoint);
     this.endpoint = ring.failOver(this.endpoint, reason);
     this.failures++;
     if (this.failures < ring.size && !later) this.open();

@@ -9,7 +9,7 @@ import http, {
   type OutgoingHttpHeaders,
 } from 'node:http';
 import https from 'node:https';
-import { isIP } from 'node:net';
+import { isIP, type LookupFunction } from 'node:net';
 import { text as readText } from 'node:stream/consumers';
 import { finished } from 'node:stream/promises';
 import { lineageHeader } from '../../base/lineage.js';
@@ -17,10 +17,11 @@ import { parseAddress } from '../../base/settings/address.js';
 import { errorMessage } from '../../base/thrown.js';
 import { Failback } from '../../client/connection/failback.js';
 import { otherClusterText } from '../../client/connection/known-cluster.js';
+import { NameAddresses } from '../../client/connection/name-addresses.js';
 import type { TlsOptions } from '../../client/connection/tls.js';
+import { lookupWithFallback } from '../../terminal/connect/lookup.js';
 import { agentHeaders, agentPaths } from '../../wire/agent.js';
 import { LearnedAddresses, type LearnedOptions } from './learned-addresses.js';
-import { RotatingLookup } from './rotating-lookup.js';
 import { Spares } from './spares.js';
 import { TlsPool } from './tls-pool.js';
 
@@ -57,6 +58,12 @@ interface Pool {
   readonly spares: Spares;
 }
 
+interface Pools {
+  readonly requests: Pool;
+  /** Heartbeats keep their own connection, so that they never queue behind a burst of TLS handshakes. */
+  readonly heartbeats: Pool;
+}
+
 const connectMs = 2_000;
 const idleMs = 60_000;
 const maxIdleConnections = 16;
@@ -67,6 +74,11 @@ const unavailable = new Set(['MEMBER_STOPPING', 'MEMBER_DIFFERS']);
 
 export function reasonIn({ headers }: Pick<IncomingMessage, 'headers'>): string {
   return String(headers[agentHeaders.reason] ?? '');
+}
+
+function partsOf(member: string): { address: string; slot: number } {
+  const [address = '', slot = 0] = member.split('#');
+  return { address, slot: Number(slot) };
 }
 
 function lineageIn({ headers }: IncomingMessage): string | undefined {
@@ -81,13 +93,15 @@ export class Members {
   /** The number of members that reads have left since the last response. */
   private failures = 0;
   private addresses: readonly string[];
-  private readonly pool: Pool;
-  private readonly lookups = new Map<string, RotatingLookup>();
+  /** The configured endpoints. A host name with several addresses has further slots, written as `host:port#slot`. */
+  private readonly endpoints: string[];
+  private readonly names = new Map<string, NameAddresses>();
+  /** By slot, because an HTTP agent would use any connection to the name. */
+  private readonly pools = new Map<number, Pools>();
+  private readonly lookups = new Map<string, LookupFunction>();
   private readonly inFlight = new Map<ClientRequest, string>();
   /** The members that have failed to respond to any request since the last successful heartbeat. */
   private readonly unresponsive = new Set<string>();
-  /** Heartbeats keep their own connection, so that they never queue behind a burst of TLS handshakes. */
-  private readonly heartbeatPool: Pool;
   /** The addresses that have responded at some time. */
   private responsive: readonly string[] = [];
   private readonly learned: LearnedAddresses;
@@ -95,24 +109,40 @@ export class Members {
   private readonly readerFailback = this.failbackOf('reader');
 
   constructor(
-    private readonly endpoints: readonly string[],
+    endpoints: readonly string[],
     private readonly tls: TlsOptions | undefined,
     /** Called with the cluster's lineage, before the response that names it is returned. */
     private readonly onLineage?: (lineage: string) => void,
     learnedOptions: LearnedOptions = {},
   ) {
     this.learned = new LearnedAddresses(tls, learnedOptions);
-    this.addresses = [...new Set(endpoints)];
+    this.endpoints = [...new Set(endpoints)];
+    this.addresses = [...this.endpoints];
+    for (const address of this.addresses)
+      this.names.set(address, new NameAddresses((slot) => this.addSlot(address, slot)));
     // A random start spreads the agents over the members.
     this.current = endpoints[Math.floor(Math.random() * endpoints.length)] ?? '';
     this.reader = this.current;
-    const options = { keepAlive: true, timeout: idleMs, maxFreeSockets: maxIdleConnections };
+    // Fail now if the TLS options are invalid.
+    this.poolsFor(this.current);
+  }
+
+  private addSlot(address: string, slot: number): void {
+    this.endpoints.push(`${address}#${slot}`);
+    this.addresses = [...new Set([...this.endpoints, ...this.addresses])];
+  }
+
+  private poolsFor(member: string): Pools {
+    const { tls } = this;
+    const { slot } = partsOf(member);
     const newPool = (): Pool => {
+      const options = { keepAlive: true, timeout: idleMs, maxFreeSockets: maxIdleConnections };
       const agent = tls ? new TlsPool(options, tls) : new http.Agent(options);
-      return { agent, spares: new Spares((member) => this.open(member, { path: leaderQuery.path, agent }), connectMs) };
+      return { agent, spares: new Spares((slow) => this.open(slow, { path: leaderQuery.path, agent }), connectMs) };
     };
-    this.pool = newPool();
-    this.heartbeatPool = newPool();
+    const pools = this.pools.get(slot) ?? { requests: newPool(), heartbeats: newPool() };
+    this.pools.set(slot, pools);
+    return pools;
   }
 
   get count(): number {
@@ -135,7 +165,6 @@ export class Members {
   /** Moves on to the next member, unless another request has already done so. */
   avoid(member: string): void {
     if (member !== this.current) return;
-    this.lookups.get(member)?.skip();
     this.current = this.after(member);
     this.recheckForeign();
     this.failback.start();
@@ -174,7 +203,7 @@ export class Members {
   private recheckForeign(): void {
     for (const address of this.addresses)
       if (this.learned.takeRecheck(address))
-        this.verify(address, this.pool, AbortSignal.timeout(connectMs)).catch(() => {});
+        this.verify(address, this.poolsFor(address).requests, AbortSignal.timeout(connectMs)).catch(() => {});
   }
 
   /**
@@ -195,7 +224,7 @@ export class Members {
    */
   async send(member: string, request: MemberRequest): Promise<IncomingMessage> {
     const isHeartbeat = request.path.startsWith(`/v1/${agentPaths.heartbeat}`);
-    const pool = isHeartbeat ? this.heartbeatPool : this.pool;
+    const pool = this.poolsFor(member)[isHeartbeat ? 'heartbeats' : 'requests'];
     const isConfigured = this.endpoints.includes(member);
     if (!isConfigured && !this.learned.isVerified(member)) await this.verify(member, pool, request.signal);
     const response = await this.transmit(member, pool, request);
@@ -204,8 +233,9 @@ export class Members {
     const lineage = lineageIn(response);
     const isJoin = request.path.startsWith(`/v1/${agentPaths.join}`);
     if (!isConfigured) this.learned.onSocket(member, response.socket);
-    else if (lineage) this.learned.onConfigured(member, lineage, !isHeartbeat);
-    else if ((isHeartbeat || isJoin) && response.statusCode === 200) this.learned.onMissingLineage(member, isJoin);
+    else if (lineage) this.learned.onConfigured(partsOf(member).address, lineage, !isHeartbeat);
+    else if ((isHeartbeat || isJoin) && response.statusCode === 200)
+      this.learned.onMissingLineage(partsOf(member).address, isJoin);
     if (lineage) this.onLineage?.(lineage);
     if (!unavailable.has(reasonIn(response))) return response;
     response.resume();
@@ -293,12 +323,13 @@ export class Members {
   }
 
   private open(member: string, options: https.RequestOptions): ClientRequest {
-    const { host = '', port } = parseAddress(member) ?? {};
-    const name = this.lookups.get(member) ?? new RotatingLookup();
-    this.lookups.set(member, name);
+    const { address, slot } = partsOf(member);
+    const { host = '', port } = parseAddress(address) ?? {};
+    const lookup = this.lookups.get(member) ?? lookupWithFallback(this.names.get(address)?.arrangeFor(slot));
+    this.lookups.set(member, lookup);
     // SNI must not be an IP address (RFC 6066 §3). The certificate is still verified against the address.
     const servername = isIP(host) === 0 ? host : '';
-    return (this.tls ? https : http).request({ host, port, servername, lookup: name.lookup, ...options });
+    return (this.tls ? https : http).request({ host, port, servername, lookup, ...options });
   }
 
   put(path: string, headers: OutgoingHttpHeaders, body: Buffer | string, timeoutMs: number): Promise<Reply> {
@@ -369,8 +400,8 @@ export class Members {
   close(): void {
     this.failback.stop();
     this.readerFailback.stop();
-    this.pool.agent.destroy();
-    this.heartbeatPool.agent.destroy();
+    for (const { requests, heartbeats } of this.pools.values())
+      for (const { agent } of [requests, heartbeats]) agent.destroy();
   }
 }
 

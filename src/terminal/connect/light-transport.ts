@@ -5,6 +5,7 @@
 import { connect, isIP, type LookupFunction, type Socket } from 'node:net';
 import { connect as connectTls, type SecureContext } from 'node:tls';
 import { limits } from '../../base/limits.js';
+import type { Arrange } from '../../client/connection/name-addresses.js';
 import { hostOf, secureContext, type TlsOptions } from '../../client/connection/tls.js';
 import type { OpenTransport } from '../../client/connection/transport.js';
 import type { Tuning } from '../../client/options.js';
@@ -21,10 +22,11 @@ export function openChannel(
   tls: TlsOptions | undefined,
   tuning: Timings,
   messageBytes: number,
+  arrange?: Arrange,
 ): Channel {
   // Fail now if the options are invalid.
   secureContext(tls);
-  const lookup = lookupWithFallback();
+  const lookup = lookupWithFallback(arrange);
   return new Channel({
     authority: address,
     isEncrypted: tls !== undefined,
@@ -44,8 +46,8 @@ export function openChannel(
   });
 }
 
-export const lightTransport: OpenTransport = (address, tls, tuning) => {
-  const channel = openChannel(address, tls, tuning, limits.clientMessageBytes);
+export const lightTransport: OpenTransport = (address, tls, tuning, arrange) => {
+  const channel = openChannel(address, tls, tuning, limits.clientMessageBytes, arrange);
   return {
     get connection() {
       return channel.established;

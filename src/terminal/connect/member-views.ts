@@ -9,6 +9,7 @@ import type { Ring } from '../../client/connection/ring.js';
 import type { ClusterMember, MemberStatus } from '../../client/index.js';
 import { QuorateClient } from '../../client/quorate-client.js';
 import { DefaultLog } from '../../client/warnings.js';
+import { clusterService } from '../../wire/proto/gen/quorate.js';
 import type { Servers } from '../call.js';
 import { openConnection } from './connect.js';
 import { PortProbe } from './port-probe.js';
@@ -150,27 +151,40 @@ export async function queryMembers(servers: Servers, timeoutMs: number, hash: bo
 
 function queryAt(
   client: QuorateClient,
-  { ring }: Connection,
+  connection: Connection,
   addresses: readonly string[],
   timeoutMs: number,
   hash: boolean,
 ): Promise<MemberView[]> {
+  const { ring } = connection;
+  const query = (address: string): Promise<MemberView> => {
+    const sentAt = Date.now();
+    const probe = new PortProbe(address, timeoutMs);
+    return client.cluster
+      .status({ endpoint: address, timeoutMs, withStateHash: hash })
+      .then(
+        (status) => ({ address, name: status.name, status, clockOffsetMs: clockOffset(status, sentAt) }),
+        (error: QuorateError) => failedView(address, error, probe),
+      )
+      .finally(() => probe.close());
+  };
   return Promise.all(
     addresses.map(async (address): Promise<MemberView> => {
-      const sentAt = Date.now();
-      const probe = new PortProbe(address, timeoutMs);
-      const view = await client.cluster
-        .status({ endpoint: address, timeoutMs, withStateHash: hash })
-        .then(
-          (status) => ({ address, name: status.name, status, clockOffsetMs: clockOffset(status, sentAt) }),
-          (error: QuorateError) => failedView(address, error, probe),
-        )
-        .finally(() => probe.close());
+      let view = await query(address);
+      if (view.isLate && (await respondsAtAnotherIp(connection, address, timeoutMs))) view = await query(address);
       if (isForeign(ring, address, view.status))
         return { address, name: undefined, status: undefined, failure: otherClusterText, isForeign: true };
       return { ...view, cluster: ring.find(address)?.cluster };
     }),
   );
+}
+
+const ping = { method: clusterService.listMembers, convert: () => true };
+
+/** Tries the other addresses of a host name. Later requests for the name go to one that has responded. */
+function respondsAtAnotherIp(connection: Connection, address: string, timeoutMs: number): Promise<boolean> {
+  const others = connection.ring.findAll(address).slice(1);
+  return Promise.any(others.map((only) => connection.unary(ping, {}, { timeoutMs }, only))).catch(() => false);
 }
 
 /** A member that cannot show its lineage is asked for its status anyway, which may reveal another cluster. */

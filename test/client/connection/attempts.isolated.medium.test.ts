@@ -105,6 +105,34 @@ describe.each(transports)('%s', (_name, open) => {
     expect(outcome).toEqual(hello);
   });
 
+  it('gives every kind of call the connection of a later attempt', async () => {
+    const { host, transport } = await start();
+    host.state = 'dropping';
+    const outcomes: unknown[] = [];
+    const note = (outcome: unknown) => void outcomes.push(outcome);
+    call(transport).then(note, note);
+    const duplex = transport.duplexStream(method, {});
+    duplex.write(hello);
+    for (const stream of [transport.serverStream(method, hello, {}), duplex]) {
+      stream.on('data', note);
+      stream.on('error', note);
+    }
+    duplex.end();
+    await pass(5_000);
+    host.state = 'up';
+    await pass(3_000, () => outcomes.length >= 3);
+    expect(outcomes).toEqual([hello, hello, hello]);
+  });
+
+  it('fails a stream when its attempts time out', async () => {
+    const { host, transport } = await start();
+    host.state = 'dropping';
+    let outcome: unknown;
+    transport.serverStream(method, hello, {}, true).on('error', (failure) => (outcome = failure));
+    await pass(31_000, () => outcome !== undefined);
+    expect(outcome).toMatchObject({ isUnsent: true });
+  });
+
   it.each(['hanging', 'dropping'] as const)('ends an attempt that no call waits for: %s', async (state) => {
     const { host, transport } = await start();
     host.state = state;
