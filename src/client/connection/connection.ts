@@ -142,7 +142,11 @@ export class Connection {
     this.waiting = opaque(new WaitingCalls(fullTuning.sweepMs));
     this.identity = new Identity(
       flag(options.anonymous ?? false, 'anonymous') ? {} : chooseCredentials(options, process.env),
-      async (user, password, only) => (await this.login(user, password, noOptions, only)).session,
+      async (user, password, only) => {
+        // An older member at a learned address shows its cluster only to a client that already has a session.
+        const at = only && this.ring.isConfigured(only) ? only : undefined;
+        return (await this.login(user, password, noOptions, at)).session;
+      },
       log,
     );
   }

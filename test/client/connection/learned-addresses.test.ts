@@ -3,9 +3,10 @@ import { once } from 'node:events';
 import { connect, createServer, type Socket } from 'node:net';
 import { afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { Connection } from '../../../src/client/connection/connection.js';
-import { KnownCluster } from '../../../src/client/connection/known-cluster.js';
+import { clusterOf, KnownCluster } from '../../../src/client/connection/known-cluster.js';
 import type { ConnectOptions } from '../../../src/client/options.js';
 import { QuorateClient } from '../../../src/client/quorate-client.js';
+import { withLearned } from '../../../src/terminal/connect/member-views.js';
 import { authService, clusterService, configService, registryService } from '../../../src/wire/proto/gen/quorate.js';
 import { freePort } from '../../support/ports.js';
 import { until, untilSucceeds } from '../../support/until.js';
@@ -240,6 +241,19 @@ describe.each(transports)('with %s', (_name, transport) => {
     await staleUntil('the watch has moved', () => third.watches.length > 0);
     await until('the first connection is closed', () => sockets[0]?.destroyed);
   });
+});
+
+it('logs in at a configured endpoint before it asks an older member at a learned one', async () => {
+  Object.assign(learned, { isOld: true });
+  tunnel.member.onUnary(authService.login, (_, call) => call.respond({ session: 's' }));
+  const servers = { endpoints: [tunnel.member.address], tls: undefined, user: 'ann', password: 'secret' };
+  const known = new KnownCluster();
+  known.note(tunnel.member.address, clusterOf(staging));
+  const endpoint = learned.member.address;
+  await withLearned(servers, { cluster: known, addresses: [endpoint] }, (client) =>
+    client.cluster.status({ endpoint }),
+  );
+  expect(learned.requests).toEqual(['logout', 'listMembers with credentials', 'status with credentials']);
 });
 
 it('keeps a lineage until a configured endpoint with data and a quorum reports another', () => {
