@@ -20,6 +20,7 @@ import type { Connection } from '../../client/connection/connection.js';
 import type { Cancellable } from '../../client/connection/transport.js';
 import { isUnavailable, reasonOf } from '../../client/errors.js';
 import type { ConfigEvent } from '../../client/watch/events.js';
+import { staleMsOf } from '../../client/watch/stalls.js';
 import { CommandError, CommandExit } from '../../terminal/exit-codes.js';
 import { counted } from '../../terminal/output/table.js';
 import { SyncCache } from './cache.js';
@@ -293,8 +294,7 @@ export class Sync {
 
   private onEvent(event: ConfigEvent): void {
     this.expectEvent(idleTimeoutMs);
-    if (this.outage !== undefined) this.options.report('trouble', 'the cluster is responding again');
-    this.outage = this.stall = undefined;
+    this.noteAge(staleMsOf(event));
     if (event.kind === 'progress') {
       if (this.arrived.length === 0 && this.publications.heldKeys.length === 0) this.quietRevision = event.revision;
       return;
@@ -326,6 +326,17 @@ export class Sync {
     if (publication.size > 0) this.arrived.push(publication);
     this.retryDelay.reset();
     this.schedule();
+  }
+
+  /** A member that is cut off keeps sending events, but they are no evidence that the documents are current. */
+  private noteAge(staleMs: number): void {
+    if (staleMs > idleTimeoutMs) {
+      const message = `the member is cut off from the cluster, and its data is over ${idleTimeoutMs / 1_000} s old`;
+      this.onOutage(new QuorateError('NO_QUORUM', message));
+    } else if (staleMs === 0) {
+      if (this.outage !== undefined) this.options.report('trouble', 'the cluster is responding again');
+      this.outage = this.stall = undefined;
+    }
   }
 
   private keepLost(snapshot: readonly ConfigDocument[]): void {
