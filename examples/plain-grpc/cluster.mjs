@@ -19,6 +19,8 @@ const maxBackoffMs = 1_000;
 const channelOptions = {
   'grpc.max_reconnect_backoff_ms': maxBackoffMs,
   'grpc.keepalive_time_ms': 30_000,
+  // If a DNS name has an address for each member, a retry goes to the next one.
+  'grpc.service_config': JSON.stringify({ loadBalancingConfig: [{ round_robin: {} }] }),
   'grpc.enable_http_proxy': 0, // By default, gRPC connects through the shell's http_proxy.
 };
 

@@ -58,7 +58,10 @@ async function watch(cluster, service, request, { onSnapshot, onChanges }) {
         if (Number(header.staleMs) > 0) throw unavailable('the member may be left over from an old cluster');
         return;
       }
-      if (progress && Number(progress.leaderContactAgeMs) > maxContactAgeMs) throw unavailable('the member is cut off');
+      if (progress && Number(progress.leaderContactAgeMs) > maxContactAgeMs) {
+        console.log(`stale: ${progress.leaderContactAgeMs} ms`);
+        throw unavailable('the member is cut off');
+      }
       // A resumed watch gets a snapshot too, if the changes that it missed have been compacted.
       if (snapshot) {
         // A chunk with another revision starts the snapshot over.

@@ -30,8 +30,9 @@ Code = grpc.StatusCode
 
 
 def open_channel(**service_config):
-    # For a DNS name with one record per member, the target is dns:///NAME:PORT.
-    target = "ipv4:" + os.environ.get("QUORATE_ENDPOINTS", "127.0.0.1:7101,127.0.0.1:7102,127.0.0.1:7103")
+    endpoints = os.environ.get("QUORATE_ENDPOINTS", "127.0.0.1:7101,127.0.0.1:7102,127.0.0.1:7103")
+    # A target is one name, which may have an address for each member, or a list of IP addresses.
+    scheme = "dns:///" if "," not in endpoints else "ipv6:" if endpoints.startswith("[") else "ipv4:"
     options = {
         "grpc.service_config": json.dumps({"loadBalancingConfig": [{"round_robin": {}}], **service_config}),
         "grpc.keepalive_time_ms": 3_000,
@@ -41,7 +42,7 @@ def open_channel(**service_config):
         "grpc.max_reconnect_backoff_ms": 1_000,
         "grpc.enable_http_proxy": 0,
     }
-    return grpc.aio.insecure_channel(target, list(options.items()))
+    return grpc.aio.insecure_channel(scheme + endpoints, list(options.items()))
 
 
 async def back_off(error):
@@ -118,9 +119,11 @@ async def watch(registry, view):
                 elif event != "progress":
                     continue
                 applied = header
-                # Without a quorum no member is better, and the channel could not open another watch.
-                if message.progress.leader_contact_age_ms > MAX_CONTACT_AGE_MS and await has_current_member(registry):
-                    break
+                if message.progress.leader_contact_age_ms > MAX_CONTACT_AGE_MS:
+                    print(f"stale: {message.progress.leader_contact_age_ms} ms")
+                    # Without a quorum no member is better, and the channel could not open another watch.
+                    if await has_current_member(registry):
+                        break
         except asyncio.TimeoutError:
             pass
         except grpc.aio.AioRpcError as error:
