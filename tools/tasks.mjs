@@ -229,6 +229,11 @@ const tasks = {
       { needs: ['go', 'c-compiler', 'java', 'python'], reads: ['clients'] },
       [...ts('test/clients/main.ts'), '--lint', '--both'],
     ],
+    ways: [
+      'Each library, the agent, `config sync` and the plain gRPC examples through a balancer, a DNS name, a tunnel and IPv6, while their member fails; PATTERN..., --leader (12 min; needs IPv6, Python, Go, Java 17 and Maven)',
+      { needs: ['go', 'java', 'python'], reads: ['clients', 'examples/plain-grpc', 'src/programs/agent'] },
+      ts('test/clients/ways/main.ts'),
+    ],
     'new-python': [
       "The Python library's own tests on Python 3.14, which starts and ends child processes differently (1 min; needs python3.14)",
       { needs: ['python3.14'], reads: ['clients/python'] },

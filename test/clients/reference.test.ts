@@ -5,8 +5,9 @@ import { packageFile } from '../../src/base/package.js';
 import { exceptions } from './contract/exceptions.js';
 import { cells, scenarios } from './contract/table.js';
 
-/** Rules that concern only one language or program: a quote from each, and the file that tests it. */
+/** Rules without a scenario: a quote from each, and the file that tests it. */
 const testedElsewhere = {
+  'tries every address of a DNS name': 'test/clients/ways.long.test.ts',
   '**Fork.**': 'clients/python/tests/test_process.py',
   'Python delays SIGTERM': 'clients/python/tests/test_process.py',
   'Python wraps `os._exit`': 'clients/python/tests/test_jobs.py',

@@ -70,6 +70,8 @@ export interface TestClusterOptions {
    * TLS.
    */
   readonly host?: string;
+  /** Replaces `host` in the client addresses, as in `[::1]`. */
+  readonly clientHost?: string;
   /** The cluster name. Two clusters with the same name have the same cluster ID. */
   readonly cluster?: string;
   /** Extra lines for the settings file, such as `retention: { log: 1MiB }`. */
@@ -149,6 +151,7 @@ export class TestCluster {
   static async prepare({
     members: count = 3,
     host = '127.0.0.1',
+    clientHost = host,
     cluster: clusterName = 'test',
     settings = '',
     timers = count === 1 ? 'quick' : 'patient',
@@ -165,7 +168,10 @@ export class TestCluster {
   }: TestClusterOptions = {}): Promise<TestCluster> {
     const directory = temporaryDirectory();
     const listeners = optionalListeners.filter((listener) => ({ dns, nacos, xds })[listener]);
-    const members = await membersOnFreePorts(count, listeners, host);
+    const members = (await membersOnFreePorts(count, listeners, host)).map((member) => ({
+      ...member,
+      client: member.client.replace(host, clientHost),
+    }));
     const certificates = tls ? new CertificateFolder(path.join(directory, 'certs')) : undefined;
     const cluster = new TestCluster(
       ...([directory, members, detours, changedLimits, canBeSlow, openFiles, certificates, faults] as const),

@@ -39,7 +39,7 @@ export class Fixtures {
   /** @param script the `quorate` command that runs the members */
   constructor(private readonly script = packageFile('dist/cli/main.js')) {}
 
-  readonly main = lazily(() => this.start({ settings: 'http: { hosts: [members.test] }' }));
+  readonly main = lazily(() => this.start({}));
 
   /** Has the same name as `main`, as two clusters with the default name do. */
   readonly other = lazily(() => this.start({}));

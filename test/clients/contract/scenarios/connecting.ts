@@ -174,19 +174,6 @@ export const connecting: readonly Scenario[] = [
     },
   },
   {
-    name: 'tries every address of a DNS name',
-    covers: ['tries every address of a DNS name'],
-    async run(s) {
-      await s.write('hosts', [1, 2, 9, 17].map((host) => `127.0.0.${host} members.test\n`).join(''));
-      const launcher = s.unshare('--mount', 'sh', '-c', 'mount --bind "$0" /etc/hosts && exec "$@"', s.path('hosts'));
-      const [port, target] = [await freePort(), Number(s.member.endpoint.split(':')[1])];
-      const relay = createServer((socket) => pipeline(socket, connect(target, '127.0.0.1'), socket, () => {}));
-      s.defer(() => relay.close());
-      await once(relay.listen(port, '127.0.0.9'), 'listening');
-      await s.watching({ launcher, via: [{ endpoint: `members.test:${port}` }] });
-    },
-  },
-  {
     name: 'fails over after a connection error, or status 429 or 503',
     covers: ['fails over after a connection error'],
     run: (s) =>
