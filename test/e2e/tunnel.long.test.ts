@@ -89,6 +89,13 @@ describe.runIf(process.platform === 'linux')('through a tunnel', () => {
     expect((await cli('status', [endpoint, hiddenAddress('n2')])).code).toBe(0);
   });
 
+  it('does not ask for an address of each member once it has them', async () => {
+    const { output } = await cli('doctor', [endpoint, hiddenAddress('n2'), hiddenAddress('n3')]);
+    expect(output).toContain('3 of 3 responding');
+    expect(output).not.toContain('list an address');
+    expect(output).toContain('open this port in the firewall');
+  });
+
   describe("beside the developer's own cluster", () => {
     beforeAll(async () => {
       for (const { name } of laptop.members) laptop.boot(name, { script });
@@ -107,6 +114,9 @@ describe.runIf(process.platform === 'linux')('through a tunnel', () => {
       const doctor = await cli('doctor');
       expect(doctor.output).toContain('1 of 3 responding');
       expect(doctor.output.match(/leads to another cluster/g)).toHaveLength(3);
+      expect((await cli('doctor', [endpoint, hiddenAddress('n2'), hiddenAddress('n3')])).output).not.toContain(
+        'list an address',
+      );
     });
 
     it('status never leaves a configured endpoint out', async () => {

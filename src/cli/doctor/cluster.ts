@@ -31,6 +31,9 @@ import { checkMemberMemory } from './memory.js';
 const idleTimeoutMs = 10_000;
 
 const reachAdvice = "list an address for each member in --endpoints, or run this in the cluster's network";
+/** For a member that has responded at a configured endpoint, but not at its advertised address. */
+const aliasAdvice =
+  "the member responds at another address: open this port in the firewall, or, if you use a tunnel, run this in the cluster's network";
 
 export function examineCluster(members: readonly MemberView[], requiresTls = false): Finding[] {
   const leader = leaderOf(members);
@@ -107,7 +110,7 @@ function checkUnreachable(view: MemberView, isProven: boolean): Finding {
       name ?? address,
       'failure',
       `${address} leads to another cluster from here, and is left out`,
-      reachAdvice,
+      view.hasAlias ? "run this in the cluster's network to check the advertised address" : reachAdvice,
     );
   const cause = causeIn(failure ?? '');
   if (isOutOfConnections(view))
@@ -147,7 +150,7 @@ function checkUnreachable(view: MemberView, isProven: boolean): Finding {
     name ?? address,
     'failure',
     `${address} does not respond (${cause})`,
-    isProven || view.hasAlias ? reachAdvice : 'start the member, or open this port in the firewall',
+    view.hasAlias ? aliasAdvice : isProven ? reachAdvice : 'start the member, or open this port in the firewall',
   );
 }
 
