@@ -35,7 +35,7 @@ export class LeaderDuties {
   private inTheWaySince: number | undefined;
 
   constructor(
-    private readonly options: Pick<ReplicaOptions, 'identity' | 'transport' | 'scheduler'>,
+    private readonly options: Pick<ReplicaOptions, 'identity' | 'transport' | 'scheduler' | 'log'>,
     private readonly deps: Dependencies,
   ) {}
 
@@ -89,7 +89,10 @@ export class LeaderDuties {
     const isBlocked = !monitors.couldCommit(this.options.identity.memberId);
     const hasBetter = isBlocked && this.successors().some((id) => monitors.couldCommit(id));
     this.inTheWaySince = hasBetter ? (this.inTheWaySince ?? now) : undefined;
-    return now - (this.inTheWaySince ?? now) >= stallSpreadMs;
+    if (now - (this.inTheWaySince ?? now) < stallSpreadMs) return false;
+    if (this.deps.consensus.raft.status().transferTarget === undefined)
+      this.options.log.warn({}, 'too few voters that can write are in contact with this leader; transferring leadership');
+    return true;
   }
 
   /** Transfers leadership, if possible to a voter that reaches a quorum. */

@@ -25,7 +25,7 @@ interface Dependencies {
   readonly snapshots: Pick<SnapshotExchange, 'receive'>;
   readonly peers: Pick<Peers, 'onMessage' | 'propagate' | 'upgrade'>;
   readonly leaderDuties: Pick<LeaderDuties, 'onConnected'>;
-  readonly monitors: Pick<Monitors, 'isPaused' | 'onClock' | 'onReport' | 'onConnected' | 'onGone' | 'recency'>;
+  readonly monitors: Pick<Monitors, 'isPaused' | 'onClock' | 'onReport' | 'onSending' | 'onConnected' | 'onGone' | 'recency'>;
   readonly slowAccepts: Pick<SlowAccepts, 'onMessage'>;
   readonly drains: Pick<Drains, 'onMessage' | 'onConnected' | 'onDisconnected'>;
   readonly peerQueries: Pick<PeerQueries, 'onMessage' | 'onConnected' | 'onDisconnected'>;
@@ -49,7 +49,7 @@ export class PeerRouter {
       onSending: (peer) =>
         loop.attempt(() => {
           consensus.raft.peerSending(peer);
-          monitors.recency.onSending(peer);
+          monitors.onSending(peer);
         }),
       onConnected: (peer, status) => loop.attempt(() => this.onConnected(peer, status)),
       onDisconnected: (peer, refused) => loop.attempt(() => this.onDisconnected(peer, refused)),

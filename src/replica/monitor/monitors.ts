@@ -199,6 +199,12 @@ export class Monitors {
     this.clocks?.onConnected(peer, this.options.scheduler.now());
   }
 
+  /** Called while a large message from a peer is arriving. */
+  onSending(peer: MemberId): void {
+    this.reports.onSending(peer);
+    this.recency.onSending(peer);
+  }
+
   onGone(peer: MemberId): void {
     this.reports.onGone(peer);
   }

@@ -57,7 +57,7 @@ interface Links {
 }
 
 interface Received extends StatusReport, Links {
-  readonly at: number;
+  at: number;
   /** This member's applied indexes at the peer's earlier reports, as far as the peer still lacks them. */
   readonly missing: UnappliedIndexes;
   readonly isTrailing: boolean;
@@ -216,6 +216,15 @@ export class StatusReports {
       this.roomyAt.set(from, Number.NEGATIVE_INFINITY);
     else if (report.isActive) this.roomyAt.set(from, this.clock);
     return report;
+  }
+
+  /**
+   * Called while a large message from a peer delays its reports. Without its last one, this member would report that it
+   * does not hear the peer, and a leader that nobody hears gives up its leadership.
+   */
+  onSending(peer: MemberId): void {
+    const report = this.reports.get(peer);
+    if (report) report.at = this.clock;
   }
 
   /** Called when a peer's process is known to have exited. */

@@ -148,6 +148,18 @@ describe('a follower on a thin link', () => {
   });
 });
 
+it('a value whose transfer takes many election timeouts causes no election', async () => {
+  const { scene, cluster, leader, a } = await start();
+  const { term } = leader.running.status();
+  for (const from of cluster.running)
+    for (const to of cluster.running) if (from !== to) scene.slowDown(from, to, { bytesPerSecond: 10_000 });
+  for (const member of [leader, a]) {
+    const write = member.put('large', Buffer.alloc(130_000));
+    await scene.run(30_000, { isIdle: true });
+    expect([write.status, leader.running.status().term]).toEqual(['OK', term]);
+  }
+});
+
 describe('no member reports an age', () => {
   it('while a follower stays 3 s behind', async () => {
     const { scene, leader, a } = await start();
