@@ -91,7 +91,10 @@ export class LeaderDuties {
     this.inTheWaySince = hasBetter ? (this.inTheWaySince ?? now) : undefined;
     if (now - (this.inTheWaySince ?? now) < stallSpreadMs) return false;
     if (this.deps.consensus.raft.status().transferTarget === undefined)
-      this.options.log.warn({}, 'too few voters that can write are in contact with this leader; transferring leadership');
+      this.options.log.warn(
+        {},
+        'too few voters that can write are in contact with this leader; transferring leadership',
+      );
     return true;
   }
 

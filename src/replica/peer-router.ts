@@ -25,7 +25,10 @@ interface Dependencies {
   readonly snapshots: Pick<SnapshotExchange, 'receive'>;
   readonly peers: Pick<Peers, 'onMessage' | 'propagate' | 'upgrade'>;
   readonly leaderDuties: Pick<LeaderDuties, 'onConnected'>;
-  readonly monitors: Pick<Monitors, 'isPaused' | 'onClock' | 'onReport' | 'onSending' | 'onConnected' | 'onGone' | 'recency'>;
+  readonly monitors: Pick<
+    Monitors,
+    'isPaused' | 'onClock' | 'onReport' | 'onSending' | 'onConnected' | 'onGone' | 'recency'
+  >;
   readonly slowAccepts: Pick<SlowAccepts, 'onMessage'>;
   readonly drains: Pick<Drains, 'onMessage' | 'onConnected' | 'onDisconnected'>;
   readonly peerQueries: Pick<PeerQueries, 'onMessage' | 'onConnected' | 'onDisconnected'>;

@@ -2,6 +2,7 @@
 import type { QuorateError } from '../base/errors.js';
 import type { Boundary } from '../base/faults.js';
 import type { MemberId, Revision } from '../base/ids.js';
+import { limits } from '../base/limits.js';
 import type { StateMachine } from '../core/machine/state-machine.js';
 import { isQuorum } from '../core/raft/quorum.js';
 import type { Ready } from '../core/raft/types.js';
@@ -29,6 +30,8 @@ interface Dependencies {
 export class ReadPath {
   private readonly pending: Reads;
   private firstTickAt: number | undefined;
+  private turnAt = 0;
+  private readonly lastRound = { number: 0, at: 0 };
 
   constructor(
     private readonly options: Pick<
@@ -80,12 +83,25 @@ export class ReadPath {
   /** Asks Raft for one read index that covers all new barriers. Without any, this member may need one for its age. */
   requestReadIndex(now: number): void {
     const { consensus, monitors } = this.deps;
-    const round = this.pending.nextRound();
+    this.paceHeartbeatRounds(now);
+    const round = this.pending.nextRound(now);
     const due = round === undefined ? monitors.recency.requestDue(now) : 'now';
     if (!due) return;
     const token = round ?? this.pending.newToken();
     monitors.recency.onRequest(token, now);
     consensus.raft.readIndex(token, due !== 'now');
+  }
+
+  private paceHeartbeatRounds(now: number): void {
+    const { raft } = this.deps.consensus;
+    const { lastRound } = this;
+    // A new round began at the end of the last turn.
+    if (raft.state.readRound !== lastRound.number) {
+      lastRound.number = raft.state.readRound;
+      lastRound.at = this.turnAt;
+    }
+    this.turnAt = now;
+    raft.overlapReadRounds(now - lastRound.at >= limits.readRoundGapMs);
   }
 
   onReadStates(states: Ready['readStates']): void {

@@ -1,6 +1,6 @@
 /**
  * Reads that wait for this member's applied state: linearizable reads, and reads at a minimum revision. Linearizable
- * reads are batched, so all that arrive during one read index round share the next round (Raft dissertation §6.4).
+ * reads are batched, so all that arrive after one read index request share the next (Raft dissertation §6.4).
  */
 import { QuorateError } from '../base/errors.js';
 import type { Index, Revision } from '../base/ids.js';
@@ -41,7 +41,8 @@ const roundsPerIncarnation = 1_024;
 
 export class Reads {
   private arriving: Reader[] = [];
-  private inFlight: { token: number; readers: Reader[] } | undefined;
+  private readonly inFlight: { readonly token: number; readers: Reader[] }[] = [];
+  private sentAt = 0;
   /** Batches of linearizable reads whose read index the leader has confirmed, but this member has not applied yet. */
   private confirmed: { index: Index; readers: Reader[] }[] = [];
   private forRevision: { revision: Revision; reader: Reader }[] = [];
@@ -89,15 +90,15 @@ export class Reads {
     return true;
   }
 
-  /**
-   * Returns the token for the next read index request, or undefined if no read is waiting or a request is already in
-   * flight.
-   */
-  nextRound(): number | undefined {
-    if (this.inFlight || this.arriving.length === 0) return undefined;
-    this.inFlight = { token: this.newToken(), readers: this.arriving };
+  /** Returns the token for the next read index request, or undefined if no read needs one or it must wait. */
+  nextRound(now: number): number | undefined {
+    const maxRounds = now - this.sentAt >= limits.readRoundGapMs ? limits.readRoundsInFlight : 1;
+    if (this.arriving.length === 0 || this.inFlight.length >= maxRounds) return undefined;
+    const token = this.newToken();
+    this.inFlight.push({ token, readers: this.arriving });
     this.arriving = [];
-    return this.inFlight.token;
+    this.sentAt = now;
+    return token;
   }
 
   newToken(): number {
@@ -106,9 +107,9 @@ export class Reads {
 
   /** Handles the result of a read index request. If it failed, its reads are retried with the next request. */
   onReadState(token: number, at: Index, failed: boolean, applied: Index): void {
-    const round = this.inFlight;
-    if (round?.token !== token) return;
-    this.inFlight = undefined;
+    const round = this.inFlight.find((each) => each.token === token);
+    if (!round) return;
+    this.inFlight.splice(this.inFlight.indexOf(round), 1);
     if (failed) this.arriving = round.readers.concat(this.arriving);
     else if (at <= applied) finishAll(round.readers);
     else this.confirmed.push({ index: at, readers: round.readers });
@@ -134,7 +135,7 @@ export class Reads {
 
   expire(now: number): void {
     this.arriving = expired(this.arriving, now);
-    if (this.inFlight) this.inFlight = { token: this.inFlight.token, readers: expired(this.inFlight.readers, now) };
+    for (const round of this.inFlight) round.readers = expired(round.readers, now);
     if (this.confirmed.length > 0) {
       for (const round of this.confirmed) for (const reader of round.readers) expireOne(reader, now);
       this.confirmed = this.confirmed.filter(({ readers }) => readers.some(({ done }) => done !== undefined));
@@ -147,11 +148,10 @@ export class Reads {
   }
 
   failAll(error: QuorateError): void {
-    const readers = [...this.arriving, ...(this.inFlight?.readers ?? [])];
-    for (const round of this.confirmed) readers.push(...round.readers);
+    const readers = [...this.arriving];
+    for (const round of [...this.inFlight.splice(0), ...this.confirmed]) readers.push(...round.readers);
     for (const { reader } of this.forRevision) readers.push(reader);
     this.arriving = [];
-    this.inFlight = undefined;
     this.confirmed = [];
     this.forRevision = [];
     for (const reader of readers) reader.finish(error);

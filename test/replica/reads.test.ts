@@ -9,12 +9,29 @@ describe('Reads', () => {
     const done: string[] = [];
     reads.add(100, () => done.push('a'));
     reads.add(100, () => done.push('b'));
-    const first = reads.nextRound();
+    const first = reads.nextRound(0);
     reads.add(100, () => done.push('late'));
-    expect(reads.nextRound()).toBeUndefined();
+    expect(reads.nextRound(0)).toBeUndefined();
     reads.onReadState(first ?? 0, index(5), false, index(5));
     expect(done).toEqual(['a', 'b']);
-    expect(reads.nextRound()).toBeDefined();
+    expect(reads.nextRound(0)).toBeDefined();
+  });
+
+  it('overlaps a few requests that start far enough apart, and completes each read only by its own', () => {
+    const reads = new Reads();
+    const done: number[] = [];
+    const tokens = [0, 4, 5, 10, 15, 20].map((now) => {
+      reads.add(100, () => done.push(now));
+      return reads.nextRound(now);
+    });
+    expect(tokens).toEqual([1, undefined, 2, 3, 4, undefined]);
+    reads.onReadState(1, index(5), false, index(5));
+    expect(done).toEqual([0]);
+    reads.onReadState(3, index(5), false, index(5));
+    reads.onReadState(2, index(0), true, index(5));
+    expect(done).toEqual([0, 10]);
+    reads.onReadState(reads.nextRound(25) ?? 0, index(5), false, index(5));
+    expect(done).toEqual([0, 10, 4, 5, 20]);
   });
 
   it('waits until the read index is applied', () => {
@@ -23,7 +40,7 @@ describe('Reads', () => {
     reads.add(100, () => {
       done = true;
     });
-    reads.onReadState(reads.nextRound() ?? 0, index(7), false, index(5));
+    reads.onReadState(reads.nextRound(0) ?? 0, index(7), false, index(5));
     reads.onApplied(index(6), revision(1));
     expect(done).toBe(false);
     reads.onApplied(index(7), revision(1));
@@ -36,9 +53,9 @@ describe('Reads', () => {
     reads.add(100, () => {
       done++;
     });
-    const first = reads.nextRound() ?? 0;
+    const first = reads.nextRound(0) ?? 0;
     reads.onReadState(first, index(0), true, index(5));
-    const second = reads.nextRound() ?? 0;
+    const second = reads.nextRound(0) ?? 0;
     expect(second).not.toBe(first);
     reads.onReadState(first, index(5), false, index(5));
     expect(done).toBe(0);
@@ -51,7 +68,7 @@ describe('Reads', () => {
     const reasons: (string | undefined)[] = [];
     const note = (error: { reason: string } | undefined) => reasons.push(error?.reason);
     reads.add(100, note);
-    const token = reads.nextRound() ?? 0;
+    const token = reads.nextRound(0) ?? 0;
     reads.onReadState(token, index(9), false, index(5));
     reads.add(100, note);
     reads.addForRevision(revision(50), 100, note);

@@ -73,7 +73,7 @@ export function checkState(raft: Raft, deep = true): void {
     assert(state.progress.size === 0, 'a non-leader tracks progress');
     assert(leader !== id, 'a non-leader follows itself');
     assert(state.transferTarget === undefined, 'a non-leader is transferring leadership');
-    assert(state.roundReads.length === 0 && state.waitingReads.length === 0, 'a non-leader is confirming reads');
+    assert(state.readRounds.length === 0 && state.waitingReads.length === 0, 'a non-leader is confirming reads');
   }
   if (role === 'candidate') assert(votedFor === id && leader === undefined, 'a candidate voted for another member');
   if (role === 'preCandidate') assert(leader === undefined, 'a pre-candidate has a leader');

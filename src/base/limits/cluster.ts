@@ -79,6 +79,10 @@ export const clusterLimits = {
   forwardCommands: 1_000,
   /** Maximum reads waiting for a read index or for a specific revision. */
   pendingReads: 50_000,
+  /** Maximum read index requests that a member has in flight, and heartbeat rounds that a leader has for reads. */
+  readRoundsInFlight: 4,
+  /** Those overlap only if they start this far apart, so that a member on a fast link keeps its large batches. */
+  readRoundGapMs: 5,
   /**
    * LevelDB's write buffer. Twice its default, which halves the number of tables to compact. More would slow down log
    * replay at startup.

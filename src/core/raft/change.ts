@@ -10,7 +10,7 @@ import type { Index, MemberId } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
 import { allMembers, enterJoint, isReadReplica, isVoter, leaveJoint, recordRemoved } from './membership.js';
 import { isQuorum, majority } from './quorum.js';
-import { endReadRound } from './read-index.js';
+import { endReadRounds } from './read-index.js';
 import { becomeFollower, trackMembers } from './roles.js';
 import type { RaftState } from './state.js';
 import { bestSuccessor, transferLeadership } from './transfer.js';
@@ -236,7 +236,7 @@ function append(raft: RaftState, membership: Membership): ChangeResult {
   raft.replicationDue = true;
   raft.statusChanged = true;
   // The quorum may have shrunk, so the pending ReadIndex requests may now have enough confirmations.
-  endReadRound(raft);
+  endReadRounds(raft);
   return { index, refused: undefined, why: '' };
 }
 

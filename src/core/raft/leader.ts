@@ -5,7 +5,7 @@ import { promoteLearners } from './change.js';
 import { diskGraceTicks } from './disk-latency.js';
 import type { Progress } from './progress.js';
 import { isQuorum } from './quorum.js';
-import { beginReadRound, endReadRound } from './read-index.js';
+import { beginReadRound, endReadRounds, pendingReads } from './read-index.js';
 import { advanceCommit, sendCommit } from './replication.js';
 import { becomeFollower } from './roles.js';
 import type { RaftState } from './state.js';
@@ -64,7 +64,7 @@ export function onHeartbeatReply(raft: RaftState, message: HeartbeatReply): void
   progress.match = countable(raft, progress, progress.match);
   if (message.readRound > progress.readRound) {
     progress.readRound = message.readRound;
-    endReadRound(raft);
+    endReadRounds(raft);
   }
   // Appends sent before the heartbeat should have arrived by now. If they are unacknowledged, they may have been lost.
   if (progress.state === 'probe') {
@@ -110,7 +110,7 @@ function isQuorumActive(raft: RaftState): boolean {
 
 /** Returns the followers that have responded within an election timeout. */
 export function activeFollowers(raft: RaftState): FollowerStatus[] {
-  const reads = [...raft.roundReads, ...raft.waitingReads];
+  const reads = pendingReads(raft);
   return [...raft.progress]
     .filter(([, { hasResponded, heardAt }]) => hasResponded && heardAt > raft.now - raft.options.electionTicks)
     .map(([id, { state, recovering }]) => ({

@@ -128,6 +128,14 @@ export class Raft {
   }
 
   /**
+   * Sets whether a heartbeat round may begin while others are in flight. The caller decides, because it depends on times
+   * that are much shorter than a tick.
+   */
+  overlapReadRounds(isAllowed: boolean): void {
+    this.state.mayOverlapReadRounds = isAllowed;
+  }
+
+  /**
    * Transfers leadership to `to`, or to the most up-to-date voter if undefined. Followers forward the request to the
    * leader. Poll status() for the outcome.
    */

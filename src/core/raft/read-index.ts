@@ -2,8 +2,14 @@
  * ReadIndex: linearizable reads without a log entry (dissertation §6.4). The leader records its commit index, confirms
  * its leadership with a round of heartbeats, and returns that index. The reader then waits until its state machine has
  * applied it. Reads that arrive during a round are batched into the next one. Followers forward reads to the leader.
+ *
+ * A read needs a quorum whose members were all still in the leader's term *after the read arrived*. Any quorum that
+ * elects a later leader overlaps that one, and terms never go back. So no later leader can have committed anything before
+ * the read, and the commit index covers every write that was acknowledged by then. That is why a read relies only on a
+ * round, or a request, that was sent after it arrived.
  */
 import type { Index, MemberId } from '../../base/ids.js';
+import { limits } from '../../base/limits.js';
 import { isQuorum } from './quorum.js';
 import type { PendingRead, RaftState } from './state.js';
 import type { ReadIndexReply, ReadIndexRequest } from './types.js';
@@ -22,15 +28,27 @@ export function requestReadIndex(raft: RaftState, token: number, canWait: boolea
       to: raft.leader,
       term: raft.term,
       token,
-      ...(canWait && { canWait }),
+      // A recovering member may have voted for a later leader before it lost its data.
+      ...(canWait ? { canWait } : !raft.recovering && { confirms: true }),
     });
   }
 }
 
 export function onReadIndexRequest(raft: RaftState, message: ReadIndexRequest): void {
   const read = { from: message.from, token: message.token, canWait: message.canWait === true };
-  if (raft.role === 'leader' && message.term === raft.term) raft.waitingReads.push(read);
-  else respond(raft, read, 0 as Index, true);
+  if (raft.role !== 'leader' || message.term !== raft.term) respond(raft, read, 0 as Index, true);
+  else if (provesLeadership(raft, message)) respond(raft, read, raft.commit, false);
+  else raft.waitingReads.push(read);
+}
+
+/**
+ * The follower was in this term when it sent the request, and the leader is now. Both times are after the request's
+ * reads arrived, however late or often it is delivered. If the two are a quorum, those reads need no round.
+ */
+function provesLeadership(raft: RaftState, { from, confirms }: ReadIndexRequest): boolean {
+  if (!confirms || !hasCommittedInTerm(raft)) return false;
+  const { voters, outgoing } = raft.membership;
+  return isQuorum(voters, outgoing, (id) => id === raft.id || id === from);
 }
 
 export function onReadIndexReply(raft: RaftState, message: ReadIndexReply): void {
@@ -42,47 +60,52 @@ export function onReadIndexReply(raft: RaftState, message: ReadIndexReply): void
   raft.readStates.push({ token: message.token, index: message.index, failed: message.refused });
 }
 
+function canBeginReadRound(raft: RaftState): boolean {
+  const maxRounds = raft.mayOverlapReadRounds ? limits.readRoundsInFlight : 1;
+  return raft.waitingReads.length > 0 && raft.readRounds.length < maxRounds && hasCommittedInTerm(raft);
+}
+
+/** Until then, a new leader's commit index may be stale. */
+function hasCommittedInTerm(raft: RaftState): boolean {
+  return raft.log.termAt(raft.commit) === raft.term;
+}
+
 /** Returns true if a round can start, and a read needs it before the next regular heartbeat. */
 export function isReadRoundDue(raft: RaftState): boolean {
-  if (raft.waitingReads.length === 0 || raft.roundReads.length > 0) return false;
-  return raft.log.termAt(raft.commit) === raft.term && raft.waitingReads.some(({ canWait }) => !canWait);
+  return canBeginReadRound(raft) && raft.waitingReads.some(({ canWait }) => !canWait);
 }
 
-/**
- * Starts a heartbeat round for the waiting reads. The leader must first commit an entry in its own term, or its commit
- * index could be stale. Returns true if heartbeats must be sent.
- */
+/** Starts a heartbeat round for the waiting reads. Returns true if heartbeats must be sent. */
 export function beginReadRound(raft: RaftState): boolean {
-  if (raft.waitingReads.length === 0 || raft.roundReads.length > 0) return false;
-  if (raft.log.termAt(raft.commit) !== raft.term) return false;
-  raft.readRound++;
-  raft.readRoundIndex = raft.commit;
-  raft.roundReads = raft.waitingReads;
+  if (!canBeginReadRound(raft)) return false;
+  raft.readRounds.push({ number: ++raft.readRound, index: raft.commit, reads: raft.waitingReads });
   raft.waitingReads = [];
-  return !endReadRound(raft);
+  endReadRounds(raft);
+  return raft.readRounds.length > 0;
 }
 
-/** Completes the reads of the current round if a quorum has confirmed it. */
-export function endReadRound(raft: RaftState): boolean {
-  if (raft.roundReads.length === 0) return false;
+/** Completes the rounds that a quorum has confirmed. A reply also confirms earlier rounds, whose reads are even older. */
+export function endReadRounds(raft: RaftState): void {
   const { voters, outgoing } = raft.membership;
-  const confirmed = (id: MemberId): boolean =>
-    id === raft.id || (raft.progress.get(id)?.readRound ?? 0) >= raft.readRound;
-  if (!isQuorum(voters, outgoing, confirmed)) return false;
-  const reads = raft.roundReads;
-  raft.roundReads = [];
-  for (const read of reads) respond(raft, read, raft.readRoundIndex, false);
-  return true;
+  for (let [round] = raft.readRounds; round; [round] = raft.readRounds) {
+    const { number, index, reads } = round;
+    const confirmed = (id: MemberId): boolean => id === raft.id || (raft.progress.get(id)?.readRound ?? 0) >= number;
+    if (!isQuorum(voters, outgoing, confirmed)) return;
+    raft.readRounds.shift();
+    for (const read of reads) respond(raft, read, index, false);
+  }
+}
+
+/** Returns the reads that a leader has not answered yet. */
+export function pendingReads(raft: RaftState): PendingRead[] {
+  return [...raft.readRounds.flatMap(({ reads }) => reads), ...raft.waitingReads];
 }
 
 /** Fails all pending reads after a leader change or loss. Callers retry. */
 export function failReads(raft: RaftState): void {
-  if (raft.roundReads.length > 0 || raft.waitingReads.length > 0) {
-    for (const read of raft.roundReads) respond(raft, read, 0 as Index, true);
-    for (const read of raft.waitingReads) respond(raft, read, 0 as Index, true);
-    raft.roundReads = [];
-    raft.waitingReads = [];
-  }
+  for (const read of pendingReads(raft)) respond(raft, read, 0 as Index, true);
+  raft.readRounds = [];
+  raft.waitingReads = [];
   if (raft.forwardedReads.size > 0) {
     for (const token of raft.forwardedReads.keys()) raft.readStates.push({ token, index: 0 as Index, failed: true });
     raft.forwardedReads.clear();

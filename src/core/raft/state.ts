@@ -30,6 +30,14 @@ export interface PendingRead {
   readonly canWait: boolean;
 }
 
+/** A round of heartbeats that confirms the leadership for the reads that arrived before it. */
+export interface ReadRound {
+  readonly number: number;
+  /** The commit index when the round began. */
+  readonly index: Index;
+  readonly reads: readonly PendingRead[];
+}
+
 export interface ReadState {
   readonly token: number;
   readonly index: Index;
@@ -102,12 +110,13 @@ export class RaftState {
    */
   outpacedAt: number | undefined = undefined;
 
-  /** Leader only: the reads waiting for the next ReadIndex round, and the reads in the current round. */
+  /** Leader only: the reads waiting for the next ReadIndex round, and the unconfirmed rounds, oldest first. */
   waitingReads: PendingRead[] = [];
-  roundReads: PendingRead[] = [];
+  readRounds: ReadRound[] = [];
   /** The number of the latest ReadIndex round. */
   readRound = 0;
-  readRoundIndex = 0 as Index;
+  /** See Raft.overlapReadRounds. */
+  mayOverlapReadRounds = false;
   /** Followers only: the reads forwarded to the leader, with the tick at which each was sent. */
   readonly forwardedReads = new Map<number, number>();
 

@@ -185,6 +185,8 @@ export interface ReadIndexRequest extends Addressed {
   readonly token: number;
   /** True if the leader may confirm it with its next regular heartbeat. */
   readonly canWait?: true;
+  /** True if the sender also confirms the leadership in this term, as a heartbeat reply does. */
+  readonly confirms?: true;
 }
 export interface ReadIndexReply extends Addressed {
   readonly kind: 'readIndexReply';

@@ -217,7 +217,7 @@ function varintsOf(m: PeerMessage): VarintFields {
     case 'heartbeatReply':
       return varints.set(m.term, m.readRound, Number(m.recovering), 0, 0);
     case 'readIndexRequest':
-      return varints.set(m.term, m.token, m.canWait ? 1 : 0, 0, 0);
+      return varints.set(m.term, m.token, m.canWait ? 1 : 0, m.confirms ? 1 : 0, 0);
     case 'readIndexReply':
       return varints.set(m.term, m.token, m.index, Number(m.refused), 0);
     case 'timeoutNow':
@@ -366,7 +366,15 @@ function varintOnlyMessage(kind: number, from: MemberId, to: MemberId): PeerMess
     case MessageField.heartbeatReply:
       return { kind: 'heartbeatReply', from, to, term: t, readRound: field2, recovering: field3 !== 0 };
     case MessageField.readIndexRequest:
-      return { kind: 'readIndexRequest', from, to, term: t, token: field2, ...(field3 !== 0 && { canWait: true }) };
+      return {
+        kind: 'readIndexRequest',
+        from,
+        to,
+        term: t,
+        token: field2,
+        ...(field3 !== 0 && { canWait: true }),
+        ...(field4 !== 0 && { confirms: true }),
+      };
     case MessageField.readIndexReply:
       return { kind: 'readIndexReply', from, to, term: t, token: field2, index: index(field3), refused: field4 !== 0 };
     case MessageField.timeoutNow:

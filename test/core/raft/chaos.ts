@@ -5,7 +5,7 @@ import { seededRandom } from '../../../src/base/random.js';
 import { allMembers } from '../../../src/core/raft/membership.js';
 import type { Membership, MembershipChange } from '../../../src/core/raft/types.js';
 import { Network } from './network.js';
-import { type SimMember, ticksPerElection } from './sim-member.js';
+import { type SimMember, ticksPerElection, tickTime } from './sim-member.js';
 
 const ids = (...numbers: number[]): MemberId[] => numbers as MemberId[];
 
@@ -33,6 +33,7 @@ export function runSeed(seed: number): void {
   network.run(300);
   chaos.stopped = true;
   settle(network);
+  readBesideDeposedLeader(network);
 }
 
 class Chaos {
@@ -223,7 +224,8 @@ function settle(network: Network): void {
     return present(members(network), 'a leader').every((each) => each.machine.applied >= lastIndex);
   });
   assert(caughtUp, 'a member does not catch up after healing');
-  network.run(ticksPerElection * 2);
+  // Among five voters, a recovery takes at least three election timeouts.
+  network.run(ticksPerElection * 4);
   assert(!members(network)?.some((each) => each.core.status().recovering), 'a member does not recover after healing');
   for (const each of members(network) ?? []) {
     const responded = [1, 2, 3].some(() => {
@@ -235,6 +237,28 @@ function settle(network: Network): void {
     });
     assert(responded, 'a read does not complete after healing');
   }
+}
+
+/**
+ * Pauses the leader and one member, and cuts them off while the others may elect a leader and commit. That member then
+ * reads. Random faults hardly ever produce this order.
+ */
+function readBesideDeposedLeader(network: Network): void {
+  const { leader } = network;
+  const others = members(network)?.filter((each) => each !== leader) ?? [];
+  if (!leader || others.length === 0) return;
+  const reader = network.pick(others);
+  const pauseTicks = 8 * ticksPerElection;
+  for (const paused of [leader, reader]) {
+    paused.pause(pauseTicks * tickTime);
+    for (const { id } of others.filter((each) => each !== reader)) {
+      network.setCut(paused.id, id, true);
+      network.setCut(id, paused.id, true);
+    }
+  }
+  network.run(pauseTicks);
+  reader.read();
+  network.run(ticksPerElection);
 }
 
 /** Returns the members in the leader's configuration. Removed members are not required to catch up. */

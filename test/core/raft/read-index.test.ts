@@ -1,6 +1,6 @@
 /** Linearizable reads without log entries: dissertation §6.4. */
 import { describe, expect, it } from 'vitest';
-import type { RaftMessage } from '../../../src/core/raft/types.js';
+import type { Membership, RaftMessage } from '../../../src/core/raft/types.js';
 import { at, id, inTerm, logOf, one, only, TestNode, voters } from './harness.js';
 
 /** A leader of term 1 that has committed its first entry. */
@@ -76,6 +76,20 @@ describe('the leader', () => {
     expect(second).toBe(first + 1);
     node.raft.step(confirm(node, 3, second));
     expect(readStates(node).map((each) => each.token)).toEqual([2, 3]);
+  });
+
+  it('overlaps a few rounds if it may, and completes none by a reply to an earlier one', () => {
+    const node = settled();
+    node.raft.overlapReadRounds(true);
+    const rounds = [1, 2, 3, 4].map((token) => begin(node, token));
+    node.raft.readIndex(5);
+    expect(only(node.flush(), 'heartbeat')).toEqual([]);
+    const completed = rounds.map((round) => {
+      // The reply to the second round is lost.
+      if (round !== rounds[1]) node.raft.step(confirm(node, 2, round));
+      return readStates(node).map(({ token }) => token);
+    });
+    expect(completed).toEqual([[1], [], [2, 3], [4]]);
   });
 
   it('retransmits the round with its heartbeats', () => {
@@ -156,6 +170,79 @@ describe('the leader', () => {
     expect(readStates(node)).toEqual([]);
     node.tick(1);
     expect(readStates(node)).toEqual([{ token: 1, index: 0, failed: true }]);
+  });
+});
+
+describe('a request that confirms the leadership', () => {
+  const request = (node: TestNode, from: number) => node.from('readIndexRequest', from, { token: 44, confirms: true });
+  const replies = (node: TestNode, message: RaftMessage) => only(node.step(message), 'readIndexReply');
+
+  function leading(membership: Membership): TestNode {
+    const node = new TestNode({ membership });
+    const others = membership.voters.slice(1);
+    node.lead(...others);
+    for (const from of [...others, ...membership.learners]) {
+      node.step(confirm(node, from, 0));
+      node.step(node.accept(from, 1));
+    }
+    node.tick(2);
+    node.flush();
+    expect(node.status).toMatchObject({ role: 'leader', commit: 1 });
+    return node;
+  }
+
+  it.each([[[1, 2]], [[1, 2, 3]]])('needs no round between the voters %j', (members) => {
+    const node = settled(members);
+    expect(node.step(request(node, 2))).toMatchObject([{ kind: 'readIndexReply', to: 2, index: 1, refused: false }]);
+  });
+
+  it.each<[string, Membership, number]>([
+    ['one of four voters', voters(1, 2, 3, 4), 2],
+    ['one of five voters', voters(1, 2, 3, 4, 5), 2],
+    ['a learner', { ...voters(1, 2, 3), learners: [id(4)] }, 4],
+    ['a member that was removed', voters(1, 2, 3), 4],
+  ])('still waits for a round if it comes from %s', (_, membership, from) => {
+    const node = leading(membership);
+    expect(replies(node, request(node, from))).toEqual([]);
+  });
+
+  it.each([
+    ['remove', voters(1, 2, 3, 4)],
+    ['promote', { ...voters(1, 2, 3), learners: [id(4)] }],
+  ] as const)('needs both majorities of a joint membership (%s)', (kind, membership) => {
+    const node = leading(membership);
+    expect(node.raft.changeMembership({ kind, id: id(4) }).refused).toBeUndefined();
+    expect(node.status.membership.outgoing).not.toEqual([]);
+    expect(replies(node, request(node, 2))).toEqual([]);
+  });
+
+  it('waits until the leader has committed an entry of its term', () => {
+    const node = new TestNode({ log: logOf(1, 1), term: 1, commit: 1 });
+    node.lead(2);
+    expect(replies(node, request(node, 2))).toEqual([]);
+  });
+
+  it('is rejected if it comes from an earlier term', () => {
+    const node = settled();
+    expect(replies(node, { ...request(node, 2), term: inTerm(0) })).toMatchObject([{ refused: true }]);
+  });
+
+  it('completes no other read, because it may be delayed or a duplicate', () => {
+    const node = settled();
+    const delayed = request(node, 2);
+    begin(node, 1);
+    node.step(node.from('readIndexRequest', 3, { token: 45 }));
+    node.raft.step(delayed);
+    node.raft.step(delayed);
+    const [ready] = node.take();
+    expect([ready?.readStates, only(ready?.messages ?? [], 'readIndexReply', 3)]).toEqual([[], []]);
+  });
+
+  it.each([false, true])('is sent unless the follower is recovering (%s)', (recovering) => {
+    const node = new TestNode({ term: 1, recovering });
+    node.step(node.from('heartbeat', 2, { commit: at(0), readRound: 0, replicated: at(0) }));
+    node.raft.readIndex(9);
+    expect(one(node.flush(), 'readIndexRequest').confirms).toBe(recovering ? undefined : true);
   });
 });
 

@@ -175,7 +175,10 @@ export class SimMember {
   read(): number {
     const token = this.network.token();
     this.reads.set(token, this.network.oracle.highest);
-    this.input((raft) => raft.readIndex(token));
+    this.input((raft) => {
+      raft.overlapReadRounds(this.network.chance(0.5));
+      raft.readIndex(token);
+    });
     return token;
   }
 

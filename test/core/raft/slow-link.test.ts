@@ -51,5 +51,5 @@ it('a slow message from a follower keeps the leader in place but confirms no rea
   leader.raft.readIndex(7);
   receiveSlowly(leader, 2);
   expect(leader.status.role).toBe('leader');
-  expect(leader.raft.state.roundReads).toHaveLength(1);
+  expect(leader.raft.state.readRounds).toHaveLength(1);
 });

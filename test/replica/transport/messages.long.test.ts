@@ -92,6 +92,10 @@ const samples: readonly [PeerMessage, PeerMessageIn][] = [
     { readIndexRequest: { term: 1, token: 7, canWait: true } },
   ],
   [
+    { kind: 'readIndexRequest', ...addressed, term: term(1), token: 7, confirms: true },
+    { readIndexRequest: { term: 1, token: 7, confirms: true } },
+  ],
+  [
     { kind: 'readIndexReply', ...addressed, term: term(1), token: 5, index: index(6), refused: true },
     { readIndexReply: { term: 1, token: 5, index: 6, refused: true } },
   ],

@@ -56,6 +56,7 @@ export class LostData {
     if (message.kind === 'appendReply' && !message.rejected && message.index > this.committed)
       wrong(`acknowledges entry ${message.index}, though only ${this.committed} are committed`);
     if (message.kind === 'heartbeatReply' && message.readRound > 0) wrong('confirms a read index round');
+    if (message.kind === 'readIndexRequest' && message.confirms) wrong('confirms the leadership with its request');
   }
 
   private onVote(from: MemberId, term: Term, to: MemberId): void {

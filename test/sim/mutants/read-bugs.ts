@@ -1,7 +1,73 @@
 /** Mutants of linearizable reads. */
 import type { Mutant } from './mutant.js';
 
+/** A mistake in the shortcut for a request that confirms the leadership, or in overlapping rounds. */
+const shortcut = (name: string, plants: string, find: string, replace: string): Mutant => ({
+  name,
+  plants,
+  why: "A read needs a quorum that was in the leader's term after the read arrived (src/core/raft/read-index.ts).",
+  edits: [{ file: 'src/core/raft/read-index.ts', find, replace }],
+  seeds: 0,
+  unit: { test: 'test/core/raft/read-index.test.ts', because: 'a stale read needs a rare order of events' },
+});
+const pairIsQuorum = 'return isQuorum(voters, outgoing, (id) => id === raft.id || id === from);';
+
 export const readBugs: readonly Mutant[] = [
+  shortcut('request-without-majority', "Any member's request proves the leadership.", pairIsQuorum, 'return true;'),
+  shortcut(
+    'request-of-any-voter',
+    "A voter's request proves the leadership, also among five voters.",
+    pairIsQuorum,
+    'return voters.includes(from) && outgoing.length === 0;',
+  ),
+  shortcut(
+    'request-of-non-voter',
+    'Among three voters, the request of a learner or a removed member proves the leadership.',
+    pairIsQuorum,
+    'return voters.length <= 3 && outgoing.length === 0;',
+  ),
+  shortcut(
+    'request-ignores-old-voters',
+    'In a joint membership, a request needs only a majority of the new voters.',
+    pairIsQuorum,
+    pairIsQuorum.replace('outgoing', '[]'),
+  ),
+  shortcut(
+    'request-before-own-commit',
+    'A new leader answers a request at once before it has committed an entry of its term.',
+    '!confirms || !hasCommittedInTerm(raft)',
+    '!confirms',
+  ),
+  shortcut(
+    'request-without-flag',
+    'The request of an older or recovering member proves the leadership.',
+    '!confirms || !hasCommittedInTerm(raft)',
+    '!hasCommittedInTerm(raft)',
+  ),
+  shortcut(
+    'request-of-earlier-term',
+    'A delayed request from an earlier term proves the leadership.',
+    "raft.role !== 'leader' || message.term !== raft.term",
+    "raft.role !== 'leader'",
+  ),
+  shortcut(
+    'recovering-member-confirms',
+    'A recovering member confirms the leadership with its request.',
+    '!raft.recovering && { confirms: true }',
+    '{ confirms: true }',
+  ),
+  shortcut(
+    'request-confirms-other-reads',
+    'A request also completes the reads that wait at the leader, which may have arrived after it was sent.',
+    'respond(raft, read, raft.commit, false);',
+    'for (const each of [read, ...pendingReads(raft)]) respond(raft, each, raft.commit, false);',
+  ),
+  shortcut(
+    'reply-confirms-later-round',
+    'A reply to one heartbeat round also confirms the next.',
+    '?.readRound ?? 0) >= number;',
+    '?.readRound ?? 0) >= Math.max(1, number - 1);',
+  ),
   {
     name: 'read-without-quorum-round',
     plants: 'A leader serves linearizable reads without confirming its leadership with a majority.',
@@ -9,7 +75,7 @@ export const readBugs: readonly Mutant[] = [
     edits: [
       {
         file: 'src/core/raft/read-index.ts',
-        find: '  if (!isQuorum(voters, outgoing, confirmed)) return false;\n',
+        find: '    if (!isQuorum(voters, outgoing, confirmed)) return;\n',
         replace: '',
       },
     ],
@@ -22,8 +88,8 @@ export const readBugs: readonly Mutant[] = [
     edits: [
       {
         file: 'src/core/raft/read-index.ts',
-        find: '  if (raft.log.termAt(raft.commit) !== raft.term) return false;\n',
-        replace: '',
+        find: 'return raft.log.termAt(raft.commit) === raft.term;',
+        replace: 'return raft.term > 0;',
       },
     ],
     seeds: 300,
@@ -37,13 +103,12 @@ export const readBugs: readonly Mutant[] = [
         file: 'src/core/raft/read-index.ts',
         find: '    raft.waitingReads.push({ from: raft.id, token, canWait });',
         replace:
-          '    (raft.roundReads.length > 0 ? raft.roundReads : raft.waitingReads).push({ from: raft.id, token, canWait });',
+          '    ((raft.readRounds[0]?.reads as PendingRead[]) ?? raft.waitingReads).push({ from: raft.id, token, canWait });',
       },
       {
         file: 'src/core/raft/read-index.ts',
-        find: "if (raft.role === 'leader' && message.term === raft.term) raft.waitingReads.push(read);",
-        replace:
-          "if (raft.role === 'leader' && message.term === raft.term) (raft.roundReads.length > 0 ? raft.roundReads : raft.waitingReads).push(read);",
+        find: 'else raft.waitingReads.push(read);',
+        replace: 'else ((raft.readRounds[0]?.reads as PendingRead[]) ?? raft.waitingReads).push(read);',
       },
     ],
     seeds: 0,
@@ -57,7 +122,7 @@ export const readBugs: readonly Mutant[] = [
       {
         file: 'src/replica/reads.ts',
         find: '    this.arriving.push(reader);\n',
-        replace: '    (this.inFlight?.readers ?? this.arriving).push(reader);\n',
+        replace: '    (this.inFlight.at(-1)?.readers ?? this.arriving).push(reader);\n',
       },
     ],
     seeds: 100,
@@ -99,7 +164,7 @@ export const readBugs: readonly Mutant[] = [
     edits: [
       {
         file: 'src/core/raft/read-index.ts',
-        find: 'id === raft.id || (raft.progress.get(id)?.readRound ?? 0) >= raft.readRound;',
+        find: 'id === raft.id || (raft.progress.get(id)?.readRound ?? 0) >= number;',
         replace: 'id === raft.id || raft.now - (raft.progress.get(id)?.heardAt ?? 0) < raft.options.electionTicks;',
       },
     ],
