@@ -71,6 +71,34 @@ it('ends 3 s into a partition, and a leader is not enough when that heals', asyn
   await expectToCatchUp();
 });
 
+it.each([
+  ['follower', tickMs],
+  ['follower', 250],
+  ['leader', tickMs],
+  ['leader', 250],
+])('an isolated %s whose timer fires every %i ms is cut off after 2 s', async (role, timerMs) => {
+  const isolated = role === 'leader' ? leader : member;
+  const { recency } = isolated.running;
+  cluster.isolate(isolated);
+  isolated.timerMs = timerMs;
+  await cluster.tick(1_850 / tickMs);
+  expect([recency.staleMs, recency.isCutOff]).toEqual([0, false]);
+  await cluster.tick(200 / tickMs);
+  expect([recency.staleMs > 2_000, recency.isCutOff]).toEqual([true, true]);
+});
+
+it('a pause makes a member stale until its next read index, but not cut off', async () => {
+  const { recency } = member.running;
+  cluster.passes = ({ to, message }) => to !== member.id || message?.kind !== 'readIndexReply';
+  cluster.now += 2_500;
+  for (let i = 0; i < 10; i++) {
+    expect([recency.staleMs >= 2_500, recency.isCutOff]).toEqual([true, false]);
+    await cluster.tick();
+  }
+  cluster.heal();
+  await cluster.until('it is fresh', () => recency.staleMs === 0, 1_000 / tickMs);
+});
+
 it('lasts through an election', async () => {
   await leader.crash();
   await expectDuring(3 * limitTicks, true);
