@@ -102,6 +102,10 @@ export class SharedStream implements WatchSink<RegistryEvent> {
     for (const { sink } of this.watches) sink?.onStall?.(error);
   }
 
+  onOutdated(staleMs: number): void {
+    for (const { sink } of this.watches) sink?.onOutdated?.(staleMs);
+  }
+
   failsOver(): boolean {
     return !this.isTentative;
   }

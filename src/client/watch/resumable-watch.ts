@@ -37,6 +37,8 @@ export interface WatchSink<Event> {
    * is not stale ends that state.
    */
   onStall?(error: QuorateError): void;
+  /** Called when a member that has sent events as fresh reports an age. It may have been trailing for that long. */
+  onOutdated?(staleMs: number): void;
   /** True if the sink tells the user about a stall. Otherwise the client does. */
   readonly reportsStalls?: boolean;
   /** Return false to end the watch when its member fails, instead of resuming it on another. */
@@ -145,6 +147,8 @@ export class ResumableWatch<Req extends object, Res extends WatchResponse, Item,
   private isOriginConfirmed = false;
   /** The age of the member's state in its last response, or 0 if it was current. */
   private staleMs = 0;
+  /** True if the last message on the open stream reported no age. */
+  private wasFresh = false;
   /** The age of the last snapshot, and when the first one arrived. */
   private snapshotStaleMs = 0;
   private firstSnapshotAt = 0;
@@ -292,6 +296,7 @@ export class ResumableWatch<Req extends object, Res extends WatchResponse, Item,
     const stream = this.endpoint.transport.serverStream(protocol.method, request, metadata);
     this.stream = stream;
     this.isOriginConfirmed = false;
+    this.wasFresh = false;
     this.openedAt = performance.now();
     this.lastMessageAt = this.openedAt;
     // Keep the listeners after the stream is dropped, because a canceled stream still emits an error.
@@ -338,6 +343,8 @@ export class ResumableWatch<Req extends object, Res extends WatchResponse, Item,
     this.login.reset();
     this.connection.ring.hear(response, this.endpoint);
     this.staleMs = response.header?.staleMs ?? 0;
+    if (this.staleMs > 0 && this.wasFresh) this.sink?.onOutdated?.(this.staleMs);
+    this.wasFresh = this.staleMs === 0;
     if (response.header && this.staleMs > 0 && this.isFromElsewhere(response.header)) {
       this.failOver('the member has no quorum, and belongs to another cluster or era', true);
       return;

@@ -77,6 +77,10 @@ export class LiveView<Item extends { readonly revision: number }, Changes extend
     source.start(
       {
         onEvent: (event) => this.onEvent(event),
+        onOutdated: (staleMs) => {
+          this.isMarkedStale = true;
+          this.confirmedAt = Math.min(this.confirmedAt, performance.now() - staleMs);
+        },
         retriesAfter: () => this.state === 'live',
         onStall: (error) => {
           this.failure = error;

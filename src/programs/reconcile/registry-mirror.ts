@@ -110,7 +110,8 @@ export class RegistryMirror {
     const { clusterId = 0, timelineId = 0 } = this.follower.checkpoint.origin ?? {};
     this.clusterId = clusterId.toString(16);
     this.era = `${this.clusterId}-${timelineId.toString(16)}`;
-    this.confirmedAt = performance.now() - (event.kind === 'progress' ? event.leaderContactAgeMs : 0);
+    this.confirmedAt =
+      performance.now() - (event.kind === 'progress' ? event.leaderContactAgeMs : (event.staleMs ?? 0));
     if (event.kind === 'snapshot') {
       this.services.clear();
       for (const instance of event.items) this.put(instance);

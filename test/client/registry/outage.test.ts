@@ -67,6 +67,32 @@ test("a view starts from a stale member's list, and continues on a fresher membe
   expect(view.staleMs).toBe(0);
 });
 
+test.each([
+  ['a change', { changes: { updated: [instance('b')] } }],
+  ['a progress message that makes it leave', { progress: { leaderContactAgeMs: 10_000 } }],
+])('a view has the true age once its member reports one with %s', async (_, message) => {
+  await start(2);
+  const view = cluster.client({}, tuning).registry.view('prod', 'web');
+  const { stream } = await watch(1);
+  stream.send(snapshot(5, 0, 'a'));
+  await view.ready();
+  stream.send({ header: { revision: 6, staleMs: 10_000 }, ...message });
+  await until('the message has arrived', () => view.revision === 6 || watches.length === 2);
+  expect(view.staleMs).toBeGreaterThanOrEqual(10_000);
+});
+
+test("a view does not take another member's age for its own", async () => {
+  await start(2);
+  const view = cluster.client({}, tuning).registry.view('prod', 'web');
+  const { stream } = await watch(1);
+  stream.send(snapshot(5, 0, 'a'));
+  await view.ready();
+  stream.cut();
+  (await watch(2)).stream.send({ header: { revision: 5, staleMs: 3_600_000 }, progress: {} });
+  await until('the view is stale', () => view.staleMs > 0);
+  expect(view.staleMs).toBeLessThan(3_600_000);
+});
+
 test('a view does not take the start of a replay for the current list', async () => {
   cluster = await FakeCluster.start(2);
   cluster.member(0).onStream(registryService.watch, (_, stream) => stream.send(snapshot(5, 9_000, 'old')));
