@@ -23,10 +23,17 @@ export function identify(
 ): Cancellable {
   const onEnd = (failure: CallFailure | null, response?: { header: ResponseHeader | null }) =>
     done(failure, response?.header);
+  let isCancelled = false;
   const onLogout: typeof onEnd = (failure, response) => {
-    if (failure?.code !== Code.UNIMPLEMENTED) onEnd(failure, response);
+    // The response may have arrived just before the probe was canceled, and its transport closed.
+    if (isCancelled || failure?.code !== Code.UNIMPLEMENTED) onEnd(failure, response);
     else call = transport.unary(clusterService.listMembers, empty, credentials(), deadline, onEnd, isPinned);
   };
   let call = transport.unary(authService.logout, empty, {}, deadline, onLogout, isPinned);
-  return { cancel: () => call.cancel() };
+  return {
+    cancel() {
+      isCancelled = true;
+      call.cancel();
+    },
+  };
 }

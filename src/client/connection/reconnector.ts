@@ -7,10 +7,10 @@
 import type { Endpoint } from './endpoint.js';
 import { identify } from './identify.js';
 import type { Ring, RingHost } from './ring.js';
-import type { Transport } from './transport.js';
+import type { Cancellable, Transport } from './transport.js';
 
 export class Reconnector {
-  private readonly candidates = new Map<Endpoint, Transport>();
+  private readonly candidates = new Map<Endpoint, { readonly transport: Transport; readonly probe: Cancellable }>();
   /** When the last attempt at each endpoint started, by performance.now(). */
   private readonly triedAt = new WeakMap<Endpoint, number>();
 
@@ -29,9 +29,8 @@ export class Reconnector {
     if (!isDue || !ring.mayBeShared(endpoint) || this.candidates.has(endpoint)) return;
     this.triedAt.set(endpoint, now);
     const candidate = endpoint.open();
-    this.candidates.set(endpoint, candidate);
     const options = { credentials, deadline: Date.now() + ring.tuning.hedgeAfterMs };
-    identify(candidate, options, (_failure, header) => {
+    const probe = identify(candidate, options, (_failure, header) => {
       if (!this.candidates.delete(endpoint)) return;
       // Members before 0.5.0 report no age, so another member is the best that a probe can find.
       const isBetter =
@@ -44,11 +43,15 @@ export class Reconnector {
       ring.log.info({ address: endpoint.address }, 'reached another member through a new connection');
       this.onReconnected(endpoint);
     });
+    this.candidates.set(endpoint, { transport: candidate, probe });
   }
 
   close(): void {
     const candidates = [...this.candidates.values()];
     this.candidates.clear();
-    for (const candidate of candidates) candidate.close();
+    for (const { transport, probe } of candidates) {
+      probe.cancel();
+      transport.close();
+    }
   }
 }
