@@ -47,6 +47,8 @@ export class Recency implements StateRecency {
   /** The last two-way contact with a leader, or on the leader with a quorum. */
   private contactAt: number;
   private silentTicks = 0;
+  /** Since when this member has heard from a leader that it cannot send to. */
+  private unreachedAt: number | undefined;
   private readonly repliedAt = new Map<MemberId, number>();
   /** When this member last had a leader, and no reason to think that it had missed commits. */
   private ledAt = never;
@@ -107,7 +109,8 @@ export class Recency implements StateRecency {
     if (!this.isTrailing && !this.isSilent) return undefined;
     const { role, leader, leaderSilenceTicks } = this.parts.consensus.raft.status();
     if (leader === undefined || leaderSilenceTicks >= 2 * this.options.electionTicks) return undefined;
-    const isDisconnected = role !== 'leader' && this.lostContactMs > 0 && !this.reaches(leader);
+    const isUnreached = this.now - (this.unreachedAt ?? this.now) > this.limits.silentMs && !this.reaches(leader);
+    const isDisconnected = role !== 'leader' && this.lostContactMs > 0 && isUnreached;
     return isDisconnected || this.isTrailing
       ? { isDisconnected, missesCommits: this.reported.oldestAt <= this.now }
       : undefined;
@@ -144,6 +147,7 @@ export class Recency implements StateRecency {
     const sentAt = this.requests.get(token);
     if (sentAt === undefined) return;
     this.requests.delete(token);
+    this.readIndexes.supersede(index, sentAt);
     this.readIndexes.add(index, sentAt);
     this.onApplied();
   }
@@ -202,7 +206,10 @@ export class Recency implements StateRecency {
   }
 
   private onLeaderHeard(from: MemberId): void {
-    if (from === this.parts.consensus.raft.state.leader && this.reaches(from)) this.onContact(this.now);
+    if (from !== this.parts.consensus.raft.state.leader) return;
+    if (this.reaches(from)) this.onContact(this.now);
+    // After a partition, the leader's connection can be back before this member's.
+    else this.unreachedAt ??= this.isSilent ? this.now : this.contactAt;
   }
 
   private onReply(from: MemberId): void {
@@ -222,6 +229,7 @@ export class Recency implements StateRecency {
     }
     this.contactAt = at;
     this.silentTicks = 0;
+    this.unreachedAt = undefined;
   }
 
   /** A member that makes progress, as in a bulk import, gets twice the time. It recovers only well within the limit. */

@@ -19,6 +19,12 @@ export class UnappliedIndexes {
     this.queue.push({ index, at });
   }
 
+  /** Drops the older indexes above this one. Those that were given up in an accepted data loss would block the queue. */
+  supersede(index: number, at: number): void {
+    for (let last = this.queue.at(-1); last && last.index > index && last.at <= at; last = this.queue.at(-1))
+      this.queue.pop();
+  }
+
   /** Drops the indexes that are applied, or dated before a time. Returns the time of the last one. */
   drop(applied: number, before = Number.NEGATIVE_INFINITY): number | undefined {
     let at: number | undefined;

@@ -170,6 +170,45 @@ it('dates a late reply by its request', async () => {
   expect(member.running.recency.ageMs).toBe(20_000);
 });
 
+it('gets 2 s to reconnect to a leader that it hears again after a partition', async () => {
+  const others = cluster.members.filter((each) => each !== member);
+  const endConnections = cluster.cut(others.map((other) => [member, other]));
+  cluster.isolate(member);
+  endConnections();
+  await write('missed');
+  await cluster.tick(2 * limitTicks);
+  cluster.cut(others.map((other) => [member, other]));
+  // Being disconnected closes the DNS port, although the old answers were still served during the partition.
+  await cluster.tick(1_500 / tickMs);
+  expect(member.running.recency.isCutOff).toBe(true);
+  expect(member.running.status().lag?.isDisconnected).not.toBe(true);
+  await cluster.tick(1_000 / tickMs);
+  expect(member.running.status().lag).toEqual({ isDisconnected: true, missesCommits: true });
+});
+
+it('recovers when a read index that it waits for is given up in an accepted data loss', async () => {
+  withholdEntries();
+  for (let i = 0; i < 30; i++) await write(`lost/${i}`);
+  await cluster.tick(limitTicks);
+  const others = cluster.members.filter((each) => each !== member);
+  for (const other of others) await other.crash();
+  cluster.passes = () => true;
+  for (const other of others) {
+    other.loseLastWrites(25);
+    await other.start();
+    await other.stop();
+    await other.acceptLoss();
+  }
+  await cluster.tick(limitTicks);
+  for (const other of others) await other.start();
+  await cluster.elected();
+  await cluster.converged();
+  expect(member.versionOf('lost/29')).toBe(0);
+  await cluster.tick(limitTicks);
+  expect(member.running.recency.staleMs).toBe(0);
+  expect(member.running.isCurrent).toBe(true);
+});
+
 it('tells older versions to take over its checks, and newer ones that the quorum can still count on it', async () => {
   await member.stop();
   await write('missed');
