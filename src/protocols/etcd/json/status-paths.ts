@@ -82,9 +82,10 @@ async function healthProblem(calls: Calls, query: URLSearchParams, response: Ser
 }
 
 function unreadyReason({ replica, balancer }: Calls): string {
-  const { lag } = replica.status();
+  const { leader, lag } = replica.status();
   if (lag?.isDisconnected) return 'the member hears from the leader, but cannot send to it';
-  if (!lag && !balancer.isLagging) return 'the member has no leader, or is starting or stopping';
+  const isTrailing = lag !== undefined || (balancer.isLagging && leader !== undefined);
+  if (!isTrailing) return 'the member has no leader, or is starting or stopping';
   return `the member trails the leader, and its state is up to ${Math.ceil(replica.recency.ageMs / 1_000)} s old`;
 }
 

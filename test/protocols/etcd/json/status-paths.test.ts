@@ -1,5 +1,6 @@
 /** The version and health endpoints that load balancers and client libraries probe. */
-import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest';
+import { ClientBalancer } from '../../../../src/server/balance/client-balancer.js';
 import { type Api, startApi } from '../../../server/api-client.js';
 import { get, HttpStream, post } from '../../../server/http/http-client.js';
 import { until } from '../../../support/until.js';
@@ -70,6 +71,13 @@ describe('readiness', () => {
     const status = { ...replica.status(), lag: { isDisconnected, missesCommits: true } };
     replica.status = () => status;
     expect(await read('/readyz')).toMatchObject({ status: 503, text: expect.stringContaining(reason) });
+  });
+
+  test('does not say that a lagging read replica trails the leader if there is none', async () => {
+    api.replica.leader = undefined;
+    vi.spyOn(ClientBalancer.prototype, 'isLagging', 'get').mockReturnValue(true);
+    onTestFinished(() => void vi.restoreAllMocks());
+    expect((await read('/readyz')).text).toContain('linearizable_read failed: the member has no leader');
   });
 
   test('can exclude a check or run a single one', async () => {
