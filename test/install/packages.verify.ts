@@ -41,7 +41,7 @@ function readmeExample(name: string, { endpoints }: InstalledCluster): string {
 
 async function expectExampleToRun(project: string, name: string, cluster: InstalledCluster): Promise<void> {
   writeFileSync(path.join(project, 'example.mjs'), readmeExample(name, cluster));
-  expect(await runOrThrow([process.execPath, 'example.mjs'], { cwd: project })).toBe('hello\njoined: s1\n');
+  expect(await runOrThrow([process.execPath, 'example.mjs'], { cwd: project })).toBe('hello\nfound: s1\n');
 }
 
 async function compile(project: string, file: string, ...flags: string[]): Promise<void> {
