@@ -1,15 +1,13 @@
-/** The tests that docs/internals/guarantees.md names exist. */
-import { existsSync, readFileSync } from 'node:fs';
+/** The tests that the pages of guarantees name exist. */
+import { existsSync } from 'node:fs';
 import path from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { expect, it } from 'vitest';
+import { Page, root } from './page.js';
 
-const root = fileURLToPath(new URL('../..', import.meta.url));
+const pages = ['docs/internals/guarantees.md', 'docs/reference/guarantees.md'].map((file) => new Page(file));
 
-const guarantees = readFileSync(path.join(root, 'docs/internals/guarantees.md'), 'utf8');
-
-it('every guarantee names test files that exist', () => {
-  const rows = guarantees.split('\n').filter((line) => /^\| (?!Guarantee )/.test(line));
+it.each(pages)('every guarantee in $file names test files that exist', ({ text }) => {
+  const rows = text.split('\n').filter((line) => /^\| (?!Guarantee )/.test(line));
   expect(rows.length).toBeGreaterThan(10);
   for (const row of rows) {
     const files = [...row.matchAll(/`(test\/[^`]+)`/g)].map(([, file = '']) => file);

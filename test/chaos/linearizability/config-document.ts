@@ -1,6 +1,6 @@
 /**
  * The model of one document: versions keep counting across deletions, and `ifVersion` is an atomic compare-and-swap
- * (docs/internals/guarantees.md).
+ * (docs/reference/guarantees.md).
  */
 import type { Model } from './model.js';
 

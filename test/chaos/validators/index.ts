@@ -1,4 +1,4 @@
-/** All validators, named after the sections of docs/internals/guarantees.md. */
+/** All validators, which check docs/internals/guarantees.md and docs/reference/guarantees.md. */
 import type { History } from '../history.js';
 import { keptTtlMs } from '../traffic/registrations.js';
 import { validateEtcd } from './etcd.js';

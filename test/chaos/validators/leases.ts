@@ -1,5 +1,5 @@
 /**
- * Validates "Leases and registrations" in docs/internals/guarantees.md: a lease never expires early, nor late while the
+ * Validates "The core" in docs/internals/guarantees.md: a lease never expires early, nor late while the
  * cluster is healthy.
  */
 import type { Call, History, Sighting } from '../history.js';

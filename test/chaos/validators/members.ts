@@ -1,4 +1,4 @@
-/** Validates "Members" in docs/internals/guarantees.md: at the same index, all members have byte-identical state. */
+/** Validates docs/reference/guarantees.md: at the same index, all members have byte-identical state. */
 import type { History } from '../history.js';
 import type { Finding } from './finding.js';
 

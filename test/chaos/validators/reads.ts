@@ -1,6 +1,6 @@
 /**
- * Validates "Reads" in docs/internals/guarantees.md. A linearizable read reflects every earlier acknowledged write, a
- * serializable read some earlier state, and a list a single revision.
+ * Validates linearizability, and "Reads" in docs/reference/guarantees.md. A linearizable read reflects every earlier
+ * acknowledged write, a serializable read some earlier state, and a list a single revision.
  */
 import type { Call, History, Version } from '../history.js';
 import { checkDocuments } from './document-histories.js';

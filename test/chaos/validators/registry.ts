@@ -1,5 +1,5 @@
 /**
- * Validates registry watches against "Watches" in docs/internals/guarantees.md. The reference is the union of what all
+ * Validates registry watches against "The core" in docs/internals/guarantees.md. The reference is the union of what all
  * watches saw: they must agree, and each must have seen all of it in order.
  */
 import type { Call, History, InstanceState, WatchedRegistry } from '../history.js';

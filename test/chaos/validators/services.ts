@@ -1,6 +1,6 @@
 /**
  * Validates self-preservation and drains as consumers see them ("Leases and registrations" in
- * docs/internals/guarantees.md).
+ * docs/reference/guarantees.md, and "The three promises" in docs/internals/guarantees.md).
  */
 import { acknowledgedWrites, longestGap } from '../gaps.js';
 import type { Call, Fault, History, Look } from '../history.js';

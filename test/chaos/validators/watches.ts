@@ -1,6 +1,6 @@
 /**
- * Validates "Watches" in docs/internals/guarantees.md: ordered, unique, complete, atomic per revision, and resumable on
- * any member.
+ * Validates "The core" in docs/internals/guarantees.md: watches are ordered, unique, complete, atomic per revision, and
+ * resumable on any member.
  */
 import type { History, Version, Watched } from '../history.js';
 import type { Finding } from './finding.js';

@@ -1,6 +1,6 @@
 /**
- * Validates "Writes" in docs/internals/guarantees.md: durable once acknowledged, applied at most once, atomic, and
- * ordered consistently with real time.
+ * Validates "The core" in docs/internals/guarantees.md and "Writes" in docs/reference/guarantees.md: writes are durable
+ * once acknowledged, applied at most once, atomic, and ordered consistently with real time.
  */
 import type { Call, Change, History, Version } from '../history.js';
 import { checkConditions } from './conditions.js';

@@ -26,7 +26,7 @@ export const proposalBugs: readonly Mutant[] = [
   {
     name: 'proposal-overwrites-edit',
     plants: 'A proposal is published or undone over a newer edit of its document.',
-    why: 'docs/internals/guarantees.md: a proposal is never published over a newer version.',
+    why: 'docs/reference/guarantees.md: a proposal is never published over a newer version.',
     edits: [
       {
         file: 'src/core/machine/config/proposal-table.ts',

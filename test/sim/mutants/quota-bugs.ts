@@ -4,7 +4,7 @@ export const quotaBugs: readonly Mutant[] = [
   {
     name: 'compacted-tombstone-stays-charged',
     plants: "A compaction removes a deleted key's tombstone without crediting its bytes.",
-    why: 'docs/internals/guarantees.md: usage counters match a recount of the records.',
+    why: 'docs/reference/guarantees.md: usage counters match a recount of the records.',
     edits: [
       {
         file: 'src/core/machine/kv/compaction.ts',
@@ -18,7 +18,7 @@ export const quotaBugs: readonly Mutant[] = [
   {
     name: 'restart-counts-history-as-live',
     plants: 'A member that loads its state counts overwritten versions as live keys.',
-    why: 'docs/internals/guarantees.md: usage counters are the same after a restart or a Raft snapshot.',
+    why: 'docs/reference/guarantees.md: usage counters are the same after a restart or a Raft snapshot.',
     edits: [
       {
         file: 'src/core/machine/kv/key-space.ts',

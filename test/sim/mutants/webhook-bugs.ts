@@ -4,7 +4,7 @@ export const webhookBugs: readonly Mutant[] = [
   {
     name: 'restart-forgets-backlog',
     plants: "A member that loads its state does not put the stored events back into the webhooks' backlogs.",
-    why: 'docs/internals/guarantees.md: a webhook gets every event, also through restarts.',
+    why: 'docs/reference/guarantees.md: a webhook gets every event, also through restarts.',
     edits: [
       {
         file: 'src/core/machine/webhooks/backlogs.ts',
@@ -17,7 +17,7 @@ export const webhookBugs: readonly Mutant[] = [
   {
     name: 'failed-delivery-counts',
     plants: 'The leader confirms an event whose delivery has failed.',
-    why: 'docs/internals/guarantees.md: a webhook gets every event at least once.',
+    why: 'docs/reference/guarantees.md: a webhook gets every event at least once.',
     edits: [
       {
         file: 'src/server/webhooks/dispatcher.ts',
