@@ -1,5 +1,6 @@
 /** The manual describes today's product. Only the upgrade pages, the stored formats and the changelog speak of earlier versions. */
 import { expect, it } from 'vitest';
+import { KNOWN_LEVEL } from '../../src/base/levels.js';
 import { allPages } from './manual.js';
 import { Page } from './page.js';
 
@@ -34,6 +35,12 @@ function mentions({ file, text }: Page, phrase: RegExp): string[] {
 it('only the pages about upgrades say which feature level something needs', () => {
   const pages = allPages().filter(({ file }) => !mayNameLevels.test(file));
   expect(pages.flatMap((page) => mentions(page, /\blevels? \d+/gi))).toEqual([]);
+});
+
+it('sample outputs show the feature level that a user sees', () => {
+  const shown = /(?<=^n\d .*iB +)\d+(?= +[\d.]+:\d+$)|(?<=the cluster is at feature level )\d+/gm;
+  const levels = allPages().flatMap(({ codeBlocks }) => codeBlocks.flatMap(({ code }) => code.match(shown) ?? []));
+  expect(new Set(levels)).toEqual(new Set([`${KNOWN_LEVEL}`]));
 });
 
 it('no guide mentions feature levels', () => {
