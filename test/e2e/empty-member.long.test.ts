@@ -1,6 +1,7 @@
 /** A member with an empty data directory cannot tell a new cluster from one whose data it has lost. */
 import { fork } from 'node:child_process';
 import { once } from 'node:events';
+import { Metadata } from '@grpc/grpc-js';
 import { expect, it } from 'vitest';
 import { packageFile } from '../../src/base/package.js';
 import { authService as etcdAuth } from '../../src/wire/proto/gen/etcd.js';
@@ -32,7 +33,7 @@ it.concurrent('it makes no claim about users until it has reached a quorum', asy
       nacosLogin: statusOf(`http://${nacos}/nacos/v1/auth/login?username=ann&password=secret`, { method: 'POST' }),
       singleSignOn: outcome(client.call(authService.startSso, {})),
       exchangeJwt: outcome(client.call(authService.exchangeJwt, { sha256: 'a'.repeat(64) })),
-      logout: outcome(client.call(authService.logout, {})),
+      logout: outcome(client.call(authService.logout, {}, {}, Metadata.fromHttp2Headers(withSession.headers))),
       session: statusOf(`http://${address}/api/v1/session`, withSession),
       auditLog: outcome(client.call(auditService.list, {})),
     };
