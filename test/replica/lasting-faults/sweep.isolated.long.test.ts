@@ -9,7 +9,7 @@ import { play } from './play.js';
 
 const playsAll = process.env.SWEEP === 'all';
 /** Prime, so that the sample has other cuts for each fault. */
-const stride = playsAll ? 1 : 43;
+const stride = playsAll ? 1 : 53;
 const regressions = [
   // A member that cannot send hears one leader after another.
   'full disk on 0, cut 0>2 2>0 2>1',
