@@ -75,6 +75,9 @@ test('no request fails with 60 ms latency and 5% loss, even when the leader rest
 
 test('a value whose transfer takes many election timeouts causes no election', async () => {
   await site.spread(all, { roundTripMs: 60, megabits: 0.7 });
+  // A connection that has measured the switch floods the thin link, and its lost packets stall it for over a second.
+  for (const host of all) await machines.run(host, ['sh', '-c', 'ss --kill dport = :7201; ip tcp_metrics flush all']);
+  await expectNoElection();
   for (const host of [leader, follower]) await members.only(host).config.put('prod/large', large, patient);
   await expectNoElection();
   for (const host of all) expect((await members.only(host).config.get('prod/large'))?.version).toBe(2);
