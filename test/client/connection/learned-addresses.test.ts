@@ -82,6 +82,8 @@ async function balancer(target: () => Recorded | undefined) {
       .on('close', () => upstream.destroy())
       .pipe(upstream)
       .pipe(socket);
+    // If the member closes first, the pipe pauses the socket, which would then never see the client's end.
+    upstream.on('close', () => socket.resume());
   });
   const port = await freePort();
   await once(server.listen(port, '127.0.0.1'), 'listening');
