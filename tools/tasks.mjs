@@ -230,7 +230,7 @@ const tasks = {
       [...ts('test/clients/main.ts'), '--lint', '--both'],
     ],
     ways: [
-      'Each library, the agent, `config sync` and the plain gRPC examples through a balancer, a DNS name, a tunnel and IPv6, while their member fails; PATTERN..., --leader (12 min; needs IPv6, Python, Go, Java 17 and Maven)',
+      'Each library, the agent, `config sync` and the plain gRPC examples through a balancer, a DNS name, a tunnel and IPv6, while their member fails; PATTERN..., --leader (7 min; needs IPv6, Python, Go, Java 17 and Maven)',
       { needs: ['go', 'java', 'python'], reads: ['clients', 'examples/plain-grpc', 'src/programs/agent'] },
       ts('test/clients/ways/main.ts'),
     ],

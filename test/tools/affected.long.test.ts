@@ -59,6 +59,7 @@ describe.skipIf(missingTool('git', 'git'))('a change', () => {
       'regions',
       'servers',
       'languages',
+      'ways',
     ]);
     expect(affectedBy({ 'src/protocols/apollo/old.ts': null })).toEqual([
       'compat',
