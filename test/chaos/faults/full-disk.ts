@@ -46,7 +46,12 @@ export function fullDisk(member: string): Fault {
       await fill(filler);
       const code = await Promise.race([world.cluster.exitCode(member), delay(endWithinMs, 'none' as const)]);
       const output = world.cluster.output(member).slice(printed);
-      if (code !== ExitCode.DISK || !/the disk is full; free some space and restart this member/.test(lastLine(output)))
+      const hasExited =
+        code === ExitCode.DISK && /the disk is full; free some space and restart this member/.test(lastLine(output));
+      // If it measures the disk just before that is full, it stops writing in time.
+      const hasSteppedAside =
+        code === 'none' && output.includes(`${member} has stepped aside because its disk is almost`);
+      if (!hasExited && !hasSteppedAside)
         world.problem(
           `${member} with a full disk ${code === 'none' ? 'kept running' : `exited with code ${code}`}: ${lastLine(output)}`,
         );
