@@ -17,7 +17,7 @@ export function clusterOf({ clusterId, timelineId }: Pick<ResponseHeader, 'clust
 }
 
 export class KnownCluster {
-  /** What each configured endpoint last reported with a quorum, and since then without one. */
+  /** The cluster that each configured endpoint last reported with a quorum, and any that it has reported since without one. */
   private readonly reports = new Map<string, { readonly current: string; readonly stale?: string }>();
 
   get isEmpty(): boolean {

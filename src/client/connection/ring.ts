@@ -132,7 +132,7 @@ export class Ring {
     return next.isForeign ? this.after(next) : next;
   }
 
-  /** Of the endpoints of one host name, prefers one that has responded. */
+  /** If a host name has several endpoints, prefers one that has responded. */
   find(address: string): Endpoint | undefined {
     const all = this.findAll(address);
     return all.find(({ hasResponded }) => hasResponded) ?? all[0];

@@ -25,7 +25,7 @@ export class Freshness {
    */
   isLeftBehind = false;
   private hasLostContact = false;
-  /** What `onChange` was last told. */
+  /** The state that was last reported to `onChange`. */
   private reported: 'fresh' | 'cut off' | undefined;
   private readonly redirectedAt = new Map<string, number>();
 
