@@ -4,6 +4,7 @@
  * with 1.
  *
  *    npm run chaos -- [--minutes 1] [--seed N] [--members 3] [--tls] [--keep]
+ *    npm run chaos -- --release 0.10.0                     mixes in members of a release at the same feature level
  *    npm run chaos -- --check DIRECTORY                    validates a saved history again
  *    npm run chaos -- --damage [--rounds 100] [--seed N]   corrupts members' files (damage/rounds.ts)
  *    npm run chaos -- --planted [--only name,…]            checks that a short chaos run finds each planted bug
@@ -16,6 +17,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { seededRandom } from '../../src/base/random.js';
 import { handleTerminationSignals } from '../../src/base/system/termination-signals.js';
+import { releasedCommand } from '../compat/built-release.js';
 import { until } from '../support/until.js';
 import { damageRounds } from './damage/rounds.js';
 import { damage } from './faults/damage.js';
@@ -29,6 +31,7 @@ import { huntAll } from './planted/hunt.js';
 import { coverageLines, findingLines, reportOf } from './report.js';
 import { Traffic } from './traffic/traffic.js';
 import { validators } from './validators/index.js';
+import { VersionMix } from './versions.js';
 import { divertWarnings } from './warnings.js';
 import { World } from './world.js';
 
@@ -46,6 +49,7 @@ const { values } = parseArgs({
     minutes: { type: 'string', default: '1' },
     seed: { type: 'string', default: String(Math.floor(Math.random() * 1_000_000)) },
     members: { type: 'string', default: '3' },
+    release: { type: 'string' },
     check: { type: 'string' },
     tls: { type: 'boolean', default: false },
     keep: { type: 'boolean', default: false },
@@ -65,8 +69,9 @@ else if (values.check === undefined) await run();
 else process.exitCode = (await judge(values.check, [])) ? 0 : 1;
 
 async function run(): Promise<void> {
-  const { seed, minutes, members } = values;
-  const replay = `npm run chaos -- --minutes ${minutes} --seed ${seed} --members ${members}${values.tls ? ' --tls' : ''}`;
+  const { seed, minutes, members, release } = values;
+  const flags = `${values.tls ? ' --tls' : ''}${release ? ` --release ${release}` : ''}`;
+  const replay = `npm run chaos -- --minutes ${minutes} --seed ${seed} --members ${members}${flags}`;
   console.log(`seed ${seed}: ${replay}`);
   const directory = await mkdtemp(path.join(tmpdir(), 'quorate-chaos-'));
   const countWarnings = divertWarnings(path.join(directory, 'warnings.log'));
@@ -87,8 +92,10 @@ async function run(): Promise<void> {
 
 /** Runs a cluster under faults and records its history. */
 async function record(directory: string, seed: number, durationMs: number, members: number): Promise<Recorded> {
+  const { release, tls } = values;
+  const versions = release ? new VersionMix(await releasedCommand(release), seededRandom(seed + 2)) : undefined;
   const recorder = new Recorder(directory);
-  const world = await World.prepare(seededRandom(seed + 1), members, values.tls);
+  const world = await World.prepare(seededRandom(seed + 1), members, tls, versions);
   let started = performance.now();
   const report = (message: string) =>
     console.log(`${((performance.now() - started) / 1_000).toFixed(1).padStart(6)} s  ${message}`);
@@ -126,7 +133,8 @@ async function record(directory: string, seed: number, durationMs: number, membe
       for (const name of world.cluster.started)
         await writeFile(path.join(directory, `${name}.log`), world.cluster.output(name));
     const kinds = faults.map(({ kind }) => kind);
-    return { problems: world.problems, coverage: coverageLines(kinds, outcomes) };
+    const coverage = [...coverageLines(kinds, outcomes), ...(versions ? [versions.coverageLine()] : [])];
+    return { problems: world.problems, coverage };
   } finally {
     calls.abort();
     for (const name of world.cluster.started) world.expectEnd(name);

@@ -7,6 +7,7 @@ import type { MemberStatus, QuorateClient } from '../../src/client/index.js';
 import { TestCluster, type TestMember } from '../support/cluster.js';
 import { until } from '../support/until.js';
 import { Network } from './network.js';
+import type { VersionMix } from './versions.js';
 
 /** The time limit for the cluster to recover after a fault. */
 const recoveryTimeoutMs = 60_000;
@@ -34,6 +35,7 @@ export class World {
     readonly cluster: TestCluster,
     readonly network: Network,
     readonly random: Random,
+    private readonly versions: VersionMix | undefined,
   ) {
     this.made = cluster.members.length;
     this.operator = cluster.client();
@@ -41,13 +43,13 @@ export class World {
   }
 
   /** Prepares a cluster; nothing runs yet. */
-  static async prepare(random: Random, members: number, tls = false): Promise<World> {
+  static async prepare(random: Random, members: number, tls = false, versions?: VersionMix): Promise<World> {
     const network = new Network();
     const settings = 'retention: { log: 4MiB }';
     const { detours } = network;
     const cluster = await TestCluster.prepare({ members, settings, timers: 'default', detours, tls });
     for (const member of cluster.members) await network.add(member, cluster.directory);
-    return new World(cluster, network, random);
+    return new World(cluster, network, random, versions);
   }
 
   /** Aborted at the first problem. */
@@ -79,7 +81,7 @@ export class World {
 
   private start(name: string): void {
     const printed = this.cluster.output(name).length;
-    this.cluster.boot(name);
+    this.cluster.boot(name, { script: this.versions?.scriptFor(name, this.names) });
     const pid = this.cluster.pid(name);
     void this.cluster.exitCode(name).then((code) => {
       this.network.memberGone(name);
@@ -192,8 +194,9 @@ export class World {
   }
 
   async leader(): Promise<string | undefined> {
-    const states = await this.statuses();
-    return states.find((state) => state?.role === 'LEADER')?.name;
+    const states = (await this.statuses()).filter((state) => state !== undefined);
+    this.versions?.observe(states);
+    return states.find(({ role }) => role === 'LEADER')?.name;
   }
 
   /** Describes each member's disk usage. */
