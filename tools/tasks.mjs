@@ -340,9 +340,13 @@ const tasks = {
     profile: ["A member's CPU profile under a load, as text and flame graph (1 min)", ts('bench/profile/main.ts')],
     rolling: ['A rolling upgrade, downgrade and restart under load (1 min)', ts('bench/rolling/main.ts')],
     links: [
+      'Round trips of writes and reads, and large responses at 80 ms, beside etcd; --against DIR compares checkouts (5 min; needs Linux)',
+      ts('bench/links/main.ts'),
+    ],
+    'lossy-links': [
       'Puts, reads and failover over slow and lossy links (3 min; needs root)',
       ...deploymentImages,
-      withoutNetwork(ts('bench/lines.ts')),
+      withoutNetwork(ts('bench/lossy-links.ts')),
     ],
     discovery: ["A consumer's failed requests while providers and members fail", ts('bench/discovery.ts')],
     consul: ["Consul's blocking queries and TTL checks (2 min)", ts('bench/consul/main.ts')],

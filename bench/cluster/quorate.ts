@@ -7,7 +7,7 @@ import { type Listener, settingsFileIn, writeSettingsFile } from '../../src/test
 import type { StoreKind } from './cluster.js';
 
 /** The root of this checkout. */
-const root = fileURLToPath(new URL('../../', import.meta.url));
+export const root = fileURLToPath(new URL('../../', import.meta.url));
 
 export interface QuorateOptions {
   /** The checkout whose members are started. Defaults to this one. */

@@ -10,12 +10,11 @@ interface Pipe {
   readonly listener: Socket;
 }
 
-/** The bytes buffered in one direction before backpressure is applied to the sender. */
-const heldLimit = 1 << 20;
-
 export class Link {
   /** The number of connections so far. */
   accepted = 0;
+  /** The bytes buffered in one direction before backpressure is applied to the sender. */
+  heldLimit = 1 << 20;
   private server: Server | undefined;
   private readonly pipes = new Set<Pipe>();
   /** The blocked directions, by sender. Bytes wait, as they do in TCP when every packet is lost. */
@@ -122,7 +121,7 @@ export class Link {
         heldBytes -= chunk.length;
         to.write(chunk);
       }
-      if (heldBytes < heldLimit && from.isPaused()) from.resume();
+      if (heldBytes < this.heldLimit && from.isPaused()) from.resume();
       const [next] = held;
       if (next) timer = setTimeout(pass, next.at - now);
     };
@@ -134,7 +133,7 @@ export class Link {
       last = Math.max(last, performance.now() + this.delayMs + Math.random() * this.jitterMs);
       held.push({ chunk, at: last });
       heldBytes += chunk.length;
-      if (heldBytes >= heldLimit) from.pause();
+      if (heldBytes >= this.heldLimit) from.pause();
       timer ??= setTimeout(pass, Math.max(0, last - performance.now()));
     });
     this.waiting.add(pass);

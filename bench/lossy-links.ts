@@ -2,7 +2,7 @@
  * Measures puts, reads and elections when the three members of docs/operations/deploy.md are connected by slow links.
  * There is one caller, close to its member. Has the same prerequisites as `npm run verify -- deploy`.
  *
- *    npm run bench -- links [--seconds 2] [--rounds 1] [--election 1s] [--only '5 % loss']
+ *    npm run bench -- lossy-links [--seconds 2] [--rounds 1] [--election 1s] [--only '5 % loss']
  */
 
 import { randomBytes } from 'node:crypto';
