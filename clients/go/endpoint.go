@@ -36,8 +36,9 @@ type endpoint struct {
 }
 
 type lookup struct {
-	done chan struct{}
-	err  error
+	startedAt time.Time
+	done      chan struct{}
+	err       error
 }
 
 func newEndpoint(u url.URL, hasCustomTransport bool) *endpoint {
@@ -80,11 +81,7 @@ func (e *endpoint) resolve(ctx, lifetime context.Context) error {
 		e.mu.Unlock()
 		return nil
 	}
-	if e.lookup == nil {
-		e.lookup, e.isDue = &lookup{done: make(chan struct{})}, false
-		go e.lookUp(lifetime, e.lookup)
-	}
-	pending := e.lookup
+	pending := e.startLookup(lifetime)
 	e.mu.Unlock()
 	if isKnown {
 		await(ctx, pending.done, relookupWait)
@@ -98,6 +95,30 @@ func (e *endpoint) resolve(ctx, lifetime context.Context) error {
 	case <-ctx.Done():
 		return ctx.Err()
 	}
+}
+
+// refresh looks up the names that have failed, and waits for the results. Call it when no known address is left to try.
+func refresh(ctx, lifetime context.Context, endpoints []*endpoint) {
+	var pending []*lookup
+	for _, e := range endpoints {
+		e.mu.Lock()
+		if e.isDue || e.lookup != nil {
+			pending = append(pending, e.startLookup(lifetime))
+		}
+		e.mu.Unlock()
+	}
+	for _, each := range pending {
+		await(ctx, each.done, requestTimeout-time.Since(each.startedAt))
+	}
+}
+
+// startLookup returns the lookup in progress, or a new one. The caller must hold mu.
+func (e *endpoint) startLookup(lifetime context.Context) *lookup {
+	if e.lookup == nil {
+		e.lookup, e.isDue = &lookup{startedAt: time.Now(), done: make(chan struct{})}, false
+		go e.lookUp(lifetime, e.lookup)
+	}
+	return e.lookup
 }
 
 func (e *endpoint) lookUp(ctx context.Context, pending *lookup) {

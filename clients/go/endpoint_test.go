@@ -18,7 +18,10 @@ import (
 )
 
 // A fakeDNS gives every name the same addresses. Without any, it fails.
-type fakeDNS struct{ hosts atomic.Value }
+type fakeDNS struct {
+	hosts  atomic.Value
+	isSlow atomic.Bool
+}
 
 func resolveTo(t *testing.T, hosts ...string) *fakeDNS {
 	dns, original := &fakeDNS{}, net.DefaultResolver
@@ -38,6 +41,9 @@ func (d *fakeDNS) serve(conn net.Conn) {
 	query, hosts := make([]byte, 512), d.hosts.Load().([]string)
 	if _, err := conn.Read(query); err != nil || len(hosts) == 0 {
 		return
+	}
+	if d.isSlow.Load() {
+		time.Sleep(relookupWait * 3 / 2)
 	}
 	end := 14
 	for query[end] != 0 {
@@ -153,6 +159,19 @@ func TestFindsNewAddressesAndKeepsTheLastIfLookupsFail(t *testing.T) {
 	members[0].isCutOff.Store(false)
 	members[1].isCutOff.Store(true)
 	until(t, func() bool { return document.Value() == "127.0.0.1" })
+}
+
+func TestOneRequestFollowsANameThatHasMoved(t *testing.T) {
+	dns := resolveTo(t, "127.0.0.1")
+	hosts := []string{"127.0.0.1", "127.0.0.2", "127.0.0.3"}
+	members, config := membersAt(t, hosts...)
+	transport := open(t, config).process.transport
+	for at, host := range hosts {
+		dns.hosts.Store([]string{host})
+		dns.isSlow.Store(at == 2)
+		check(t, transport.do(background, transport.control, request{method: http.MethodPost, path: "renew"}), nil)
+		members[at].Close()
+	}
 }
 
 func TestClosesAConnectionWhoseHandshakeIsNotAnswered(t *testing.T) {

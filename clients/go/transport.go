@@ -163,7 +163,7 @@ func (t *transport) next(endpoint int64, tried map[member]bool) (next member, is
 // attempts yields each endpoint in turn, and before one that has never responded, those that have. A firewall may drop all
 // packets to the former, and a load balancer that has just failed may work at the next attempt. It then yields the
 // endpoints that have further addresses, until the caller has added all members to tried.
-func (t *transport) attempts(via *channel, wait time.Duration, tried map[member]bool) iter.Seq2[int64, bool] {
+func (t *transport) attempts(ctx context.Context, via *channel, wait time.Duration, tried map[member]bool) iter.Seq2[int64, bool] {
 	return func(yield func(endpoint int64, isOutOfTurn bool) bool) {
 		first, size := t.current.Load(), int64(len(t.endpoints))
 		failed, retryUntil := map[int64]bool{}, time.Time{}
@@ -194,16 +194,24 @@ func (t *transport) attempts(via *channel, wait time.Duration, tried map[member]
 				return
 			}
 		}
-		// The bound ends the round if every lookup returns new addresses.
-		for range t.size() {
-			for attempt := range size {
-				next := (first + attempt) % size
-				if _, isUntried := t.next(next, tried); isUntried {
-					if t.current.Store(next); !yield(next, false) {
-						return
+		tryRest := func() bool {
+			// The bound ends the round if every lookup returns new addresses.
+			for range t.size() {
+				for attempt := range size {
+					next := (first + attempt) % size
+					if _, isUntried := t.next(next, tried); isUntried {
+						if t.current.Store(next); !yield(next, false) {
+							return false
+						}
 					}
 				}
 			}
+			return true
+		}
+		// A name may have moved, as when a pod has restarted.
+		if tryRest() {
+			refresh(ctx, t.lifetime, t.endpoints)
+			tryRest()
 		}
 	}
 }
@@ -221,7 +229,7 @@ func (t *transport) do(ctx context.Context, via *channel, r request) error {
 		return err
 	}
 	tokenErr, failures, tried := t.readToken(), []string{}, map[member]bool{}
-	for index, isOutOfTurn := range t.attempts(via, r.wait, tried) {
+	for index, isOutOfTurn := range t.attempts(ctx, via, r.wait, tried) {
 		to, err := t.send(ctx, via, index, tried, r, body)
 		tried[to] = true
 		if isOutOfTurn && (err == nil || statusOf(err) != 0) {
