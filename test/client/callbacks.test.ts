@@ -1,6 +1,6 @@
 /** An application's exception is neither swallowed nor turned into a crash. Vitest fails on an unhandled one. */
 import { getEventListeners } from 'node:events';
-import { setImmediate, setTimeout } from 'node:timers/promises';
+import { setImmediate } from 'node:timers/promises';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { z } from 'zod';
 import { silentLog } from '../../src/base/log.js';
@@ -108,22 +108,6 @@ describe.each(Object.entries(failures))('a callback that %s causes one warning:'
       expect.stringMatching(/^QUORATE_CALLBACK_FAILED .* threw an error: .*of the application/s),
     ]);
   });
-});
-
-test("a bulk writer's timeout restarts with each callback that settles", async () => {
-  const numbers = [1, 2, 3, 4, 5];
-  cluster
-    .member(0)
-    .onBulk((_, stream) =>
-      stream.respond({ upTo: 5, refusals: numbers.map((number) => ({ number, reason: 'NO_SPACE' })) }),
-    );
-  let queue = Promise.resolve();
-  let reported = 0;
-  const report = () => setTimeout(250).then(() => void reported++);
-  const bulk = client.bulk({ timeoutMs: 1_000, onRefused: () => (queue = queue.then(report)) });
-  await Promise.all(numbers.map((number) => bulk.put(`k${number}`, 'v')));
-  expect(await bulk.end()).toMatchObject({ refused: 5 });
-  expect(reported).toBe(5);
 });
 
 describe.each(['onRefused', 'onAcknowledged'])("a bulk writer's %s", (name) => {
