@@ -12,7 +12,7 @@ import { agentHeaders, agentPaths, invalidNodeAddress, unknownAgentReason } from
 import type { AgentCredentials } from './credentials.js';
 import type { Definitions } from './definition-files.js';
 import { LocalChecks } from './local-checks.js';
-import { ConnectionRejected, MemberError, type Members, type Reply } from './members.js';
+import { addressOf, ConnectionRejected, MemberError, type Members, type Reply } from './members.js';
 
 export interface Host {
   readonly node: string;
@@ -160,7 +160,7 @@ export class HostSession {
     if (reply.status !== 200) throw this.rejection(reply);
     this.hasJoined = true;
     this.mustJoin = definitions !== this.definitions;
-    this.log.info({ address: host.address, member: reply.member }, 'joined the cluster');
+    this.log.info({ address: host.address, member: addressOf(reply.member) }, 'joined the cluster');
     this.onJoined(definitions);
   }
 
@@ -218,11 +218,14 @@ export class HostSession {
     const isFinal =
       isTooOld || lacksIpv6 ? performance.now() - this.startedAt > levelWaitMs : status < 500 && status !== 429;
     if (this.hasJoined || !isFinal) return new MemberError(member, cause, true);
-    return new CommandError(`cannot join through ${member}: ${cause}`, status === 403 ? CommandExit.DENIED : undefined);
+    return new CommandError(
+      `cannot join through ${addressOf(member)}: ${cause}`,
+      status === 403 ? CommandExit.DENIED : undefined,
+    );
   }
 
   private onSuccess(member: string): void {
-    if (this.failures > 0) this.log.info({ member }, 'connected to the cluster');
+    if (this.failures > 0) this.log.info({ member: addressOf(member) }, 'connected to the cluster');
     // Requests are abandoned only now: without a quorum every member fails, but each still serves stale reads.
     this.members.abandonUnresponsive(member);
     this.failures = 0;
@@ -234,6 +237,6 @@ export class HostSession {
     this.failures++;
     this.members.avoid(member);
     const message = this.hasJoined ? 'a heartbeat failed; retrying' : 'cannot join the cluster yet; retrying';
-    this.throttledLog.warn('heartbeat', { error: errorMessage(error) }, message, member);
+    this.throttledLog.warn('heartbeat', { error: errorMessage(error) }, message, addressOf(member));
   }
 }

@@ -42,7 +42,7 @@ export class MemberError extends Error {
     readonly reason: string,
     readonly mayHaveArrived: boolean,
   ) {
-    super(`${member}: ${reason}`);
+    super(`${addressOf(member)}: ${reason}`);
   }
 }
 
@@ -79,6 +79,11 @@ export function reasonIn({ headers }: Pick<IncomingMessage, 'headers'>): string 
 function partsOf(member: string): { address: string; slot: number } {
   const [address = '', slot = 0] = member.split('#');
   return { address, slot: Number(slot) };
+}
+
+/** Returns the address as the user wrote it, without the slot. */
+export function addressOf(member: string): string {
+  return partsOf(member).address;
 }
 
 function lineageIn({ headers }: IncomingMessage): string | undefined {
@@ -233,9 +238,9 @@ export class Members {
     const lineage = lineageIn(response);
     const isJoin = request.path.startsWith(`/v1/${agentPaths.join}`);
     if (!isConfigured) this.learned.onSocket(member, response.socket);
-    else if (lineage) this.learned.onConfigured(partsOf(member).address, lineage, !isHeartbeat);
+    else if (lineage) this.learned.onConfigured(addressOf(member), lineage, !isHeartbeat);
     else if ((isHeartbeat || isJoin) && response.statusCode === 200)
-      this.learned.onMissingLineage(partsOf(member).address, isJoin);
+      this.learned.onMissingLineage(addressOf(member), isJoin);
     if (lineage) this.onLineage?.(lineage);
     if (!unavailable.has(reasonIn(response))) return response;
     response.resume();

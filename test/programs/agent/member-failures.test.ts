@@ -39,7 +39,7 @@ function connectTo(...addresses: string[]): Members {
   return members;
 }
 
-function startSession(members: Members, scripts: Definitions['scripts'] = new Map()): void {
+function startSession(members: Members, scripts: Definitions['scripts'] = new Map(), log = silentLog): void {
   const host = { node: 'web-1', address: '127.0.0.1', meta: undefined };
   const definitions = { all: [], checkIds: [], scripts, ignored: [], settings: {} };
   const session = new HostSession(
@@ -47,7 +47,7 @@ function startSession(members: Members, scripts: Definitions['scripts'] = new Ma
     definitions,
     members,
     new AgentCredentials({ endpoints: [] }, silentLog),
-    silentLog,
+    log,
     () => {},
   );
   const running = session.run();
@@ -86,8 +86,11 @@ it('joins through a DNS name whose other addresses lead to members without a quo
   Object.assign(dns, {
     lookup: (_host: string, _options: object, done: (error: null, all: typeof found) => void) => done(null, found),
   });
-  startSession(connectTo(`members.test:${port}`));
-  await until('the agent has joined', () => hasJoined);
+  const logged: unknown[] = [];
+  const record = (fields: object) => logged.push(fields);
+  startSession(connectTo(`members.test:${port}`), undefined, { ...silentLog, info: record, warn: record });
+  await until('the agent has joined', () => hasJoined && JSON.stringify(logged).includes('"member"'));
+  expect(new Set(JSON.stringify(logged).match(/members\.test:[\d#]+/g))).toEqual(new Set([`members.test:${port}`]));
 });
 
 it('returns to a load balancer from learned addresses that have never responded', async () => {
