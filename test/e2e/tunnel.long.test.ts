@@ -89,6 +89,12 @@ describe.runIf(process.platform === 'linux')('through a tunnel', () => {
     expect((await cli('status', [endpoint, hiddenAddress('n2')])).code).toBe(0);
   });
 
+  it('lists each member once if all have a tunnel, and names those whose own address does not respond', async () => {
+    const { output } = await cli('status', [endpoint, hiddenAddress('n2'), hiddenAddress('n3')]);
+    expect(output.match(/^n\d/gm)).toEqual(['n1', 'n2', 'n3']);
+    expect(output).toMatch(/advertised addresses do not respond from here: .*\(n1\).*\(n3\)/);
+  });
+
   it('does not ask for an address of each member once it has them', async () => {
     const { output } = await cli('doctor', [endpoint, hiddenAddress('n2'), hiddenAddress('n3')]);
     expect(output).toContain('3 of 3 responding');

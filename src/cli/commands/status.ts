@@ -165,12 +165,12 @@ function statusJson({ members, conditions, failure, wasRead }: ClusterView): obj
 }
 
 function statusLines(view: ClusterView, hash: boolean, { colours }: Terminal, columns?: number): string[] {
-  const members = inOrder(view.members.filter(({ isForeign }) => !isForeign));
+  const members = inOrder(view.members.filter((member) => !member.isForeign && !isListedByAlias(member)));
   const cut = (line: string) => (columns === undefined ? line : fitted(line, columns).trimEnd());
   return [
     ...paintRows(statusTable(members, hash).replace(/.+/g, cut), members.map(colorOf), colours),
-    ...[...foreignLines(view.members), ...lateLines(members), ...conditionLines(view)].map(({ text, color }) =>
-      color ? paint(cut(text), color, colours) : cut(text),
+    ...[...foreignLines(view.members), ...aliasLines(view.members), ...lateLines(members), ...conditionLines(view)].map(
+      ({ text, color }) => (color ? paint(cut(text), color, colours) : cut(text)),
     ),
   ];
 }
@@ -182,6 +182,20 @@ function foreignLines(members: readonly MemberView[]): { text: string; color: Co
   const verb = foreign.length === 1 ? 'leads' : 'lead';
   return [
     { text: escapeControls(`warning: left out ${names}, which ${verb} to another cluster from here`), color: 'yellow' },
+  ];
+}
+
+/** True if the member has a row at another address, such as a tunnel, and this row would add nothing to it. */
+function isListedByAlias({ hasAlias, isForeign, denial, diskStalled }: MemberView): boolean {
+  return hasAlias === true && !isForeign && !denial && !diskStalled;
+}
+
+function aliasLines(members: readonly MemberView[]): { text: string; color: Color }[] {
+  const addresses = inOrder(members.filter(isListedByAlias)).map(({ name, address }) => `${address} (${name})`);
+  if (addresses.length === 0) return [];
+  const subject = addresses.length === 1 ? 'an advertised address does' : 'advertised addresses do';
+  return [
+    { text: escapeControls(`warning: ${subject} not respond from here: ${namesText(addresses)}`), color: 'yellow' },
   ];
 }
 
