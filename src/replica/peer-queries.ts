@@ -9,7 +9,7 @@ import type { PeerQueryMessage, Transport } from './transport/transport.js';
 export interface PeerQueriesOptions {
   readonly memberId: MemberId;
   readonly incarnation: number;
-  readonly transport: Pick<Transport, 'isConnected' | 'send'>;
+  readonly transport: Pick<Transport, 'isConnected' | 'isRefusing' | 'send'>;
   readonly level: () => number;
   /** Returns true if a peer's messages arrive. It is running then, even if a firewall refuses connections to it. */
   readonly isHeard?: (peer: MemberId) => boolean;
@@ -52,6 +52,14 @@ export class PeerQueries {
     if (member === memberId || transport.isConnected(member)) return { connection: 'open' };
     const link = this.lost.get(member) ?? { connection: 'none' };
     return this.options.isHeard?.(member) ? { ...link, connection: 'none' } : link;
+  }
+
+  /** Like a `refused` link, but also true for a peer that has refused every connection since this process started. */
+  isDown(member: MemberId): boolean {
+    const { transport, isHeard } = this.options;
+    const { connection, lostAtMs } = this.linkTo(member);
+    if (connection !== 'none' || lostAtMs !== undefined) return connection === 'refused';
+    return transport.isRefusing?.(member) === true && !isHeard?.(member);
   }
 
   /**

@@ -267,7 +267,7 @@ export interface Replica {
     deadlineMs: number,
     done: (error: QuorateError | undefined, known: SubscriberProgress | undefined) => void,
   ): RequestHandle;
-  readonly peerQueries: Pick<PeerQueries, 'query' | 'handler' | 'linkTo' | 'isSupported'>;
+  readonly peerQueries: Pick<PeerQueries, 'query' | 'handler' | 'linkTo' | 'isDown' | 'isSupported'>;
   /** When this member became leader, by the wall clock. Undefined if it is not the leader. */
   readonly leadsSinceMs?: number;
   /** On the leader: true while a member that may be running is unreachable, and shortly afterward. */

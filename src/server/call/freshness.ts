@@ -3,6 +3,7 @@
  * state, because an old list with its true age is better than none.
  */
 import type { QuorateError } from '../../base/errors.js';
+import type { MemberId } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
 import type { Replica, RequestHandle } from '../../replica/types.js';
 
@@ -49,17 +50,16 @@ export class Freshness {
 
   /** True if so many voters refuse connections that no member can have a quorum. A timeout proves nothing. */
   get isQuorumLost(): boolean {
-    const { members, peerQueries } = this.replica;
-    const voters = members.filter(({ learner }) => !learner);
-    const down = voters.filter(({ id }) => peerQueries.linkTo(id).connection === 'refused');
-    return down.length > 0 && 2 * down.length >= voters.length;
+    return this.lacksQuorum((id) => this.replica.peerQueries.isDown(id));
   }
 
   /** Call this a few times per second. */
   check(): void {
-    const { recency } = this.replica;
+    const { recency, peerQueries } = this.replica;
     const { leader, lag } = this.replica.status();
-    this.hasLostContact = recency.isCutOff || (leader === undefined && this.isQuorumLost);
+    // A peer that this member has never reached may be about to start.
+    const hasStopped = (id: MemberId) => peerQueries.linkTo(id).connection === 'refused';
+    this.hasLostContact = recency.isCutOff || (leader === undefined && this.lacksQuorum(hasStopped));
     this.isLeftBehind = lag?.isDisconnected === true && lag.missesCommits;
     if (this.hasLostContact) recency.markStale();
     if (this.isCutOff) this.reportCutOff();
@@ -99,6 +99,12 @@ export class Freshness {
     if (hasReturned || redirectedAt.size >= maxRedirected) return false;
     redirectedAt.set(client, now);
     return true;
+  }
+
+  private lacksQuorum(isDown: (id: MemberId) => boolean): boolean {
+    const voters = this.replica.members.filter(({ learner }) => !learner);
+    const down = voters.filter(({ id }) => isDown(id));
+    return down.length > 0 && 2 * down.length >= voters.length;
   }
 
   private reportCutOff(): void {

@@ -1,6 +1,7 @@
 /** Single lasting faults, and the ordinary situations that must not be taken for them. */
 import { describe, expect, it } from 'vitest';
 import { findConditions } from '../../../src/base/conditions/table.js';
+import { limits } from '../../../src/base/limits.js';
 import { ClusterSurvey } from '../../../src/server/peer-query/cluster-survey.js';
 import { type TestMember, tickMs } from '../harness.js';
 import { diagnose } from './operator.js';
@@ -74,6 +75,17 @@ describe('a follower that hears the leader but cannot send', () => {
     await scene.run(10_000);
     expect(scene.freshnessOf(a)).toMatchObject({ isCutOff: true, isQuorumLost: false });
   });
+});
+
+it('a member that restarts alone learns that the quorum is lost, but still gives its peers time to start', async () => {
+  const { scene, leader, a, b } = await start();
+  for (const member of [leader, a, b]) await member.crash();
+  await a.start();
+  Object.assign(a.transport ?? {}, { isRefusing: () => true });
+  await scene.run(limits.staleAfterStartMs / 2);
+  expect(scene.freshnessOf(a).isCutOff).toBe(false);
+  await scene.run(limits.staleAfterStartMs);
+  expect(scene.freshnessOf(a)).toMatchObject({ isCutOff: true, isQuorumLost: true });
 });
 
 it('a learner that hears nothing names no leader', async () => {
