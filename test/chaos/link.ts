@@ -10,6 +10,8 @@ interface Pipe {
   readonly listener: Socket;
 }
 
+const packetBytes = 1460;
+
 export class Link {
   /** The number of connections so far. */
   accepted = 0;
@@ -23,6 +25,7 @@ export class Link {
   private readonly waiting = new Set<() => void>();
   private delayMs = 0;
   private jitterMs = 0;
+  private bytesPerSecond: number | undefined;
 
   /** @param port the port to listen on, or 0 for any */
   constructor(
@@ -86,6 +89,11 @@ export class Link {
     this.jitterMs = jitterMs;
   }
 
+  /** Limits each direction of each connection to a rate. */
+  throttle(bytesPerSecond: number): void {
+    this.bytesPerSecond = bytesPerSecond;
+  }
+
   private onConnection(caller: Socket): void {
     const listener = connect(this.target, this.targetHost);
     const pipe = { caller, listener };
@@ -126,15 +134,23 @@ export class Link {
       if (next) timer = setTimeout(pass, next.at - now);
     };
     from.on('data', (chunk: Buffer) => {
-      if (held.length === 0 && this.delayMs === 0 && !this.shut.has(sender)) {
+      const { bytesPerSecond } = this;
+      if (held.length === 0 && this.delayMs === 0 && !bytesPerSecond && !this.shut.has(sender)) {
         to.write(chunk);
         return;
       }
       last = Math.max(last, performance.now() + this.delayMs + Math.random() * this.jitterMs);
-      held.push({ chunk, at: last });
+      const firstAt = last;
+      if (!bytesPerSecond) held.push({ chunk, at: last });
+      else
+        for (let start = 0; start < chunk.length; start += packetBytes) {
+          const packet = chunk.subarray(start, start + packetBytes);
+          last += (1_000 * packet.length) / bytesPerSecond;
+          held.push({ chunk: packet, at: last });
+        }
       heldBytes += chunk.length;
       if (heldBytes >= this.heldLimit) from.pause();
-      timer ??= setTimeout(pass, Math.max(0, last - performance.now()));
+      timer ??= setTimeout(pass, Math.max(0, firstAt - performance.now()));
     });
     this.waiting.add(pass);
     from.on('close', () => {

@@ -1,10 +1,12 @@
 /** Virtual time for tests with real sockets. They belong in an `.isolated` file. */
 import { performance } from 'node:perf_hooks';
-import { setTimeout as delay } from 'node:timers/promises';
+import { setTimeout as delay, setImmediate as nextTurn } from 'node:timers/promises';
 import { onTestFinished, vi } from 'vitest';
 
 const steps = 20;
 const pollMs = 5;
+/** Enough for a request and its response to cross a proxy. */
+const turnsPerStep = 12;
 /** The real time for which I/O may still be under way. */
 const hangMs = 30_000;
 
@@ -26,4 +28,17 @@ export async function untilWithin(virtualMs: number, what: string, probe: () => 
       throw new Error(`${virtualMs} ms of virtual time were not enough until ${what}`);
     await delay(pollMs);
   }
+}
+
+/**
+ * Advances frozen time in small steps until a condition holds, and returns how long that took. Between steps, the sockets
+ * of this process deliver what has been written to them.
+ */
+export async function timeUntil(probe: () => boolean, limitMs: number, stepMs = 50): Promise<number> {
+  for (let elapsedMs = 0; elapsedMs <= limitMs; elapsedMs += stepMs) {
+    for (let turn = 0; turn < turnsPerStep; turn++) await nextTurn();
+    if (probe()) return elapsedMs;
+    vi.advanceTimersByTime(stepMs);
+  }
+  return Number.POSITIVE_INFINITY;
 }

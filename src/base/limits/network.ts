@@ -11,6 +11,8 @@ export const networkLimits = {
    */
   clientWindowBytes: 1 * MiB,
   peerWindowBytes: 8 * MiB,
+  /** The window of the CLI's backup download, which has nothing queued behind it. */
+  backupWindowBytes: 8 * MiB,
   /** The lowest link throughput that timeouts allow for, in bytes per second. */
   minLinkBytesPerSecond: 32 * KiB,
   /** Maximum bytes queued for one peer. Beyond this the transport drops messages, which Raft retransmits. */

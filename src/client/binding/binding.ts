@@ -58,7 +58,8 @@ export interface BindOptions {
   readonly file?: string | undefined;
   /**
    * How long to wait for the cluster before using the cache file, in milliseconds. By default, a client waits 3 s for
-   * all of its files together, and not at all once every member has refused the connection or has no quorum.
+   * all of its files together, and not at all once every member has refused the connection or has no quorum. A large
+   * snapshot that is still arriving extends the wait, to at most ten times its length.
    */
   readonly fileAfterMs?: number | undefined;
   /**
@@ -301,7 +302,7 @@ export class ConfigBinding<Value> {
     if (this.stable) await this.prepareFallback(this.stable);
     if (this.closed) return;
     if (this.fallback)
-      this.fallbackTimer = startup.wait(
+      this.fallbackTimer = startup.waitForState(
         this.fileAfterMs,
         () => this.fallBack(startup.cause),
         this.options.fileAfterMs != null,

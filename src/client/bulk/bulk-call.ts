@@ -262,12 +262,14 @@ export class BulkCall {
   private onWatchdog(): void {
     const now = performance.now();
     const { hedgeAfterMs } = this.connection.ring.tuning;
+    // A response may be queued behind a large one, but another member must be tried while there is time.
+    const mayWait = this.endpoint.isReceiving(hedgeAfterMs) && now - this.progressAt < this.timeoutMs - hedgeAfterMs;
     if (now - this.progressAt > this.timeoutMs)
       this.end(
         this.bestError ??
           new QuorateError('DEADLINE_EXCEEDED', `no response to bulk writes within ${Math.round(this.timeoutMs)} ms`),
       );
-    else if (this.stream !== undefined && now - this.askedAt > hedgeAfterMs)
+    else if (this.stream !== undefined && now - this.askedAt > hedgeAfterMs && !mayWait)
       this.failOver(new QuorateError('DEADLINE_EXCEEDED', 'timed out waiting for a response'), false);
   }
 

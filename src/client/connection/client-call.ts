@@ -13,7 +13,7 @@ import type { Endpoint } from './endpoint.js';
 import { opaque } from './opaque.js';
 import { withOperation } from './operation.js';
 import type { Ring, RpcResponse } from './ring.js';
-import type { Cancellable } from './transport.js';
+import type { UnaryCall } from './transport.js';
 import type { WaitingCall, WaitingCalls } from './waiting.js';
 
 /** Describes how the client calls an RPC method. */
@@ -36,7 +36,7 @@ interface Attempt {
   /** When the attempt started, by performance.now(). */
   readonly startedAt: number;
   readonly shown: SentMetadata;
-  call: Cancellable | undefined;
+  call: UnaryCall | undefined;
 }
 
 export class ClientCall<Res extends RpcResponse, Result> implements WaitingCall {
@@ -105,9 +105,13 @@ export class ClientCall<Res extends RpcResponse, Result> implements WaitingCall 
     this.attempt(only ?? this.ring.preferred);
   }
 
-  /** True if the method is meant to be slow, and a member has had the request for a while without rejecting it. */
+  /**
+   * True if a large response is arriving, or if the method is meant to be slow and a member has had the request for a while
+   * without rejecting it.
+   */
   get isAtWork(): boolean {
     const [oldest] = this.attempts;
+    if (oldest?.endpoint.isReceiving(this.ring.tuning.hedgeAfterMs)) return true;
     const isAccepted = oldest !== undefined && performance.now() - oldest.startedAt > this.ring.tuning.hedgeAfterMs;
     return isAccepted && this.procedure.hedgeAfterMs !== undefined;
   }
@@ -131,8 +135,12 @@ export class ClientCall<Res extends RpcResponse, Result> implements WaitingCall 
       this.attempt(preferred);
       return;
     }
+    const { hedgeAfterMs } = this.ring.tuning;
+    const isReceiving = newest.endpoint.isReceiving(hedgeAfterMs);
     if (now < this.hedgeAt || now >= this.deadline) return;
-    this.ring.leave(newest.endpoint, 'timed out waiting for a response');
+    if (!isReceiving) this.ring.leave(newest.endpoint, 'timed out waiting for a response');
+    // The response may be queued behind another. The member is healthy, but a copy must be sent while there is time.
+    else if (newest.call?.isArriving || now < this.deadline - hedgeAfterMs) return;
     const next = this.idleAfter(newest.endpoint);
     if (next) this.attempt(next);
   }

@@ -16,8 +16,9 @@ export class DialGuard {
     return Object.defineProperty({ ...address }, 'signal', { enumerable: true, get: () => this.controller.signal });
   }
 
-  guardCredentials(credentials: ChannelCredentials): ChannelCredentials {
-    return new GuardedCredentials(credentials, this.onConnected);
+  /** @param onSecured called after any handshake, with the socket that carries HTTP/2 */
+  guardCredentials(credentials: ChannelCredentials, onSecured?: (socket: Socket) => void): ChannelCredentials {
+    return new GuardedCredentials(credentials, this.onConnected, onSecured);
   }
 
   /** Exempts the sockets so far from `abort()`, so that their calls can finish. */
@@ -50,6 +51,7 @@ class GuardedCredentials extends ChannelCredentials {
   constructor(
     private readonly inner: ChannelCredentials,
     private readonly onConnected: ((socket: Socket) => void) | undefined,
+    private readonly onSecured: ((socket: Socket) => void) | undefined,
   ) {
     super();
   }
@@ -67,11 +69,13 @@ class GuardedCredentials extends ChannelCredentials {
     let isClosed = false;
     return {
       waitForReady: () => (isClosed ? Promise.reject(new Error('the client is closed')) : connector.waitForReady()),
-      connect: (socket) => {
+      connect: async (socket) => {
         // An abort is an error, for which grpc-js does not listen in every phase.
         socket.on('error', () => {});
         this.onConnected?.(socket);
-        return connector.connect(socket);
+        const secured = await connector.connect(socket);
+        this.onSecured?.(secured.socket);
+        return secured;
       },
       getCallCredentials: () => connector.getCallCredentials(),
       destroy: () => {

@@ -35,6 +35,12 @@ export class Endpoint {
     return this.opened;
   }
 
+  /** True if a large response was still arriving within the last `ms`. See `Transport.receivingAt`. */
+  isReceiving(ms: number): boolean {
+    const receivingAt = this.opened?.receivingAt ?? 0;
+    return receivingAt > 0 && performance.now() - receivingAt < ms;
+  }
+
   /** Sends new calls through another transport. */
   replace(transport: Transport): void {
     this.previous?.close();

@@ -10,9 +10,11 @@ import {
 } from '@grpc/grpc-js';
 import { limits } from '../../base/limits.js';
 import type { SentMetadata } from '../../net/grpc/call-headers.js';
+import { pacedUserAgent } from '../../net/grpc/send-pacer.js';
 import type { Tuning } from '../options.js';
 import { DeferredStream } from './deferred-stream.js';
 import type { DialGuard } from './dial-guard.js';
+import { DownloadMeter } from './download-meter.js';
 import { type Target, targetOf } from './grpc-js-resolver.js';
 import { opaque } from './opaque.js';
 import { type ChannelCallOptions, connectionDropped, ProbedChannel } from './probed-channel.js';
@@ -32,8 +34,16 @@ const dropped = new WeakSet<Buffer>();
 
 /** Only the keepalive of grpc-js can destroy a socket, so it remains as a rare backstop. */
 const backstopPingMs = 60_000;
+/** It knows nothing of progress, and its response may be queued behind a whole window. */
+const windowDrainMs = (1_000 * limits.clientWindowBytes) / limits.minLinkBytesPerSecond;
 
-function openChannel(address: string, target: Target, tls: TlsOptions | undefined, tuning: Tuning): ProbedChannel {
+function openChannel(
+  address: string,
+  target: Target,
+  tls: TlsOptions | undefined,
+  tuning: Tuning,
+  meter: DownloadMeter,
+): ProbedChannel {
   let security = secureChannel(address, tls);
   const haveCredentialsChanged = () => loadTls(tls) !== security.loaded;
   const options: ChannelOptions = {
@@ -45,29 +55,34 @@ function openChannel(address: string, target: Target, tls: TlsOptions | undefine
     // With a shared pool, one client's closed or backing-off connection would delay other clients.
     'grpc.use_local_subchannel_pool': 1,
     'grpc.keepalive_time_ms': backstopPingMs,
-    'grpc.keepalive_timeout_ms': tuning.pingTimeoutMs,
+    'grpc.keepalive_timeout_ms': tuning.pingTimeoutMs + windowDrainMs,
+    // By default, a whole connection receives only 64 KiB per round trip. The member uses less on a thin link.
+    'grpc-node.flow_control_window': limits.clientWindowBytes,
+    'grpc.primary_user_agent': pacedUserAgent,
   };
   const open = (more: ClientOptions, guard: DialGuard) => {
     // Every redial opens a client, which need not parse the same certificates again.
     if (haveCredentialsChanged()) security = secureChannel(address, tls);
-    return new Client(target.uri, guard.guardCredentials(security.credentials), {
+    const guarded = guard.guardCredentials(security.credentials, (socket) => meter.add(socket));
+    return new Client(target.uri, guarded, {
       ...target.optionsFor(guard),
       ...options,
       ...security.options,
       ...more,
     });
   };
-  return new ProbedChannel(open, tuning, tls && haveCredentialsChanged);
+  return new ProbedChannel(open, tuning, meter, tls && haveCredentialsChanged);
 }
 
 export const grpcJsTransport: OpenTransport = (address, tls, tuning, arrange) => {
   const target = targetOf(address, arrange);
-  const channel = openChannel(address, target, tls, tuning);
+  const meter = new DownloadMeter();
+  const channel = openChannel(address, target, tls, tuning, meter);
   let slowLinkChannel: ProbedChannel | undefined;
   let isClosed = false;
   const channelFor = (request: Buffer): ProbedChannel => {
     if (!dropped.has(request)) return channel;
-    slowLinkChannel ??= openChannel(address, target, tls, { ...tuning, pingTimeoutMs: slowLinkPingTimeoutMs });
+    slowLinkChannel ??= openChannel(address, target, tls, { ...tuning, pingTimeoutMs: slowLinkPingTimeoutMs }, meter);
     return slowLinkChannel;
   };
   const stream = <Req, Res, Opened extends ResponseStream<Res>>(open: (client: Client) => Opened) => {
@@ -85,14 +100,24 @@ export const grpcJsTransport: OpenTransport = (address, tls, tuning, arrange) =>
     get connection() {
       return channel.connection;
     },
+    get receivingAt() {
+      return meter.progressAt;
+    },
     unary: ({ path, response }, request, sent, deadline, done, isPinned) => {
       const lateAt = performance.now() + tuning.pingTimeoutMs;
       const options: ChannelCallOptions = { deadline, isPinned };
       let isCancelled = false;
       const used = channelFor(request);
       const hasLost = used.lossDetector();
+      const decode = meter.counting(response.decode);
+      // A member sends the headers together with the response.
+      const onHeaders = (): void => {
+        handle.isArriving = true;
+      };
       const send = (): Cancellable =>
-        used.client.makeUnaryRequest(path, identity, response.decode, request, metadataOf(sent), options, onEnd);
+        used.client
+          .makeUnaryRequest(path, identity, decode, request, metadataOf(sent), options, onEnd)
+          .on('metadata', onHeaders);
       const onEnd: typeof done = (failure, reply) => {
         if (failure?.details === connectionDropped && performance.now() >= lateAt) dropped.add(request);
         // A pinned call also outlasts an attempt that has timed out.
@@ -101,21 +126,32 @@ export const grpcJsTransport: OpenTransport = (address, tls, tuning, arrange) =>
         else done(failure, reply);
       };
       let call = send();
-      return {
+      const handle = {
+        isArriving: false,
         cancel: () => {
           isCancelled = true;
           call.cancel();
         },
       };
+      return handle;
     },
     serverStream: ({ path, request, response }, message, sent, isPinned) => {
       const options: ChannelCallOptions = { isPinned };
       return stream((client) =>
-        client.makeServerStreamRequest(path, request.encode, response.decode, message, metadataOf(sent), options),
+        client.makeServerStreamRequest(
+          path,
+          request.encode,
+          meter.counting(response.decode),
+          message,
+          metadataOf(sent),
+          options,
+        ),
       );
     },
     duplexStream: ({ path, request, response }, sent) =>
-      stream((client) => client.makeBidiStreamRequest(path, request.encode, response.decode, metadataOf(sent))),
+      stream((client) =>
+        client.makeBidiStreamRequest(path, request.encode, meter.counting(response.decode), metadataOf(sent)),
+      ),
     disconnect: () => {
       channel.disconnect();
       slowLinkChannel?.disconnect();

@@ -94,6 +94,11 @@ export class Ring {
     return { cluster, timeline: header?.timelineId, endpoints };
   }
 
+  /** True if a large response from any member was still arriving within the last `ms`. */
+  isReceiving(ms: number): boolean {
+    return this.endpoints.some((endpoint) => endpoint.isReceiving(ms));
+  }
+
   /** Returns true if every endpoint has failed, and no response has hinted at further members. */
   isExhaustedBy(failed: Pick<ReadonlySet<Endpoint>, 'has'>): boolean {
     const hash = this.lastHeader?.membersHash || this.membersHash;

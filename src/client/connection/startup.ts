@@ -18,6 +18,8 @@ const probe = { method: clusterService.listMembers, convert: ({ header }: ListMe
 const probeAfterMs = 250;
 /** Each further probe costs a connection, so a member that is merely busy gets more time. */
 const silentAfterMs = 750;
+/** A response that keeps arriving extends a wait to at most this many times its length. */
+const maxExtension = 10;
 const noQuorum = 'no quorum';
 const timedOut = 'timed out';
 
@@ -67,12 +69,35 @@ export class Startup {
     };
     const timer = setLongTimeout(() => {
       cancel();
-      if (ms >= this.connection.ring.tuning.startMs) this.noteOutage();
+      const { ring } = this.connection;
+      if (ms >= ring.tuning.startMs && !ring.isReceiving(ring.tuning.hedgeAfterMs)) this.noteOutage();
       giveUp();
     }, ms);
     const probing = setLongTimeout(() => this.startSearch(), probeAfterMs);
     this.waiters.add(onOutage);
     this.check();
+    return { cancel };
+  }
+
+  /** Like wait(), for state that may be large. The time counts from when a large response was last still arriving. */
+  waitForState(ms: number, giveUp: () => void, isPatient = false): Cancellable {
+    const limit = performance.now() + maxExtension * ms;
+    const cancel = (): void => {
+      clearInterval(polling);
+      waiting.cancel();
+    };
+    const onTimeout = (): void => {
+      cancel();
+      giveUp();
+    };
+    let waiting = this.wait(ms, onTimeout, isPatient);
+    const pollMs = Math.min(ms / 4, probeAfterMs);
+    const polling = setInterval(() => {
+      if (!this.connection.ring.isReceiving(2 * pollMs) || performance.now() + ms > limit) return;
+      const previous = waiting;
+      waiting = this.wait(ms, onTimeout, isPatient);
+      previous.cancel();
+    }, pollMs).unref();
     return { cancel };
   }
 
@@ -144,8 +169,15 @@ export class Startup {
         rebalancer.moveTo(endpoint);
       });
       const patienceMs = this.lacksQuorum ? probeAfterMs : silentAfterMs;
-      await within(asking, patienceMs, { ref: false });
+      await this.awaitProbe(endpoint, asking, patienceMs);
     }
+  }
+
+  /** The response may be queued behind a snapshot, which would start again on another member. */
+  private async awaitProbe(endpoint: Endpoint, asking: Promise<void>, patienceMs: number): Promise<void> {
+    const { hedgeAfterMs } = this.connection.ring.tuning;
+    for (let leftMs = patienceMs; endpoint.isReceiving(hedgeAfterMs) || leftMs > 0; leftMs -= probeAfterMs)
+      if (await within(asking, probeAfterMs, { ref: false })) return;
   }
 
   /** A member that rejects the probe will explain that to the watch too. */
@@ -157,6 +189,7 @@ export class Startup {
     } catch (error) {
       if (!(error instanceof QuorateError) || error.reason === 'CANCELLED') return false;
       if (!isUnavailable(error) && error.code !== Code.UNAVAILABLE) return true;
+      if (endpoint.isReceiving(this.connection.ring.tuning.hedgeAfterMs)) return true;
       this.onFailure(endpoint, error);
       return false;
     }

@@ -15,6 +15,11 @@ export interface Cancellable {
   cancel(): void;
 }
 
+export interface UnaryCall extends Cancellable {
+  /** True once the response has begun to arrive. */
+  readonly isArriving: boolean;
+}
+
 export interface ResponseStream<Res> extends Cancellable, AsyncIterable<Res> {
   on(event: 'data', listener: (response: Res) => void): unknown;
   on(event: 'error', listener: (failure: CallFailure) => void): unknown;
@@ -34,6 +39,11 @@ export interface Transport {
   /** A value that identifies the connection that a new call would use, or undefined if it would need a new one. */
   readonly connection: unknown;
   /**
+   * When a large response was last seen to be still arriving, by performance.now(), or 0. A wait for the member counts
+   * from then. The transport only looks when asked, so read this several times during the wait.
+   */
+  readonly receivingAt: number;
+  /**
    * Sends a unary call with an already encoded request.
    * @param deadline Unix time in milliseconds.
    * @param isPinned True if no other member can take the call. It then waits for a slow connection until its deadline.
@@ -45,7 +55,7 @@ export interface Transport {
     deadline: number,
     done: (failure: CallFailure | null, response?: Res) => void,
     isPinned?: boolean,
-  ): Cancellable;
+  ): UnaryCall;
   /** @param isPinned True if the call should wait for a slow connection, for as long as an attempt lasts. */
   serverStream<Req extends object, Res extends object>(
     method: Method<Req, object, object, Res>,

@@ -11,7 +11,7 @@ import { type CallFailure, failureOf } from '../errors.js';
 import { DeferredStream } from './deferred-stream.js';
 import { identify } from './identify.js';
 import { clusterOf, type KnownCluster, otherClusterText, type Verdict } from './known-cluster.js';
-import type { Cancellable, DuplexStream, ResponseStream, Transport } from './transport.js';
+import type { Cancellable, DuplexStream, ResponseStream, Transport, UnaryCall } from './transport.js';
 
 export interface Verifier {
   readonly cluster: KnownCluster;
@@ -41,6 +41,10 @@ export class VerifiedTransport implements Transport {
     return this.inner.connection;
   }
 
+  get receivingAt(): number {
+    return this.inner.receivingAt;
+  }
+
   unary<Res extends object>(
     method: Method<object, object, object, Res>,
     request: Buffer,
@@ -48,7 +52,7 @@ export class VerifiedTransport implements Transport {
     deadline: number,
     done: (failure: CallFailure | null, response?: Res) => void,
     isPinned = false,
-  ): Cancellable {
+  ): UnaryCall {
     const send = () => this.inner.unary(method, request, metadata, deadline, done, isPinned);
     if (this.isVerified) return send();
     const giveUp = (failure: CallFailure): void => {
@@ -66,8 +70,14 @@ export class VerifiedTransport implements Transport {
     const timer = Number.isFinite(deadline)
       ? setLongTimeout(() => giveUp(unsent(DEADLINE_EXCEEDED, 'no response')), deadline - Date.now())
       : undefined;
-    let call: Cancellable | undefined = { cancel: () => giveUp(unsent(CANCELLED, 'the call was canceled')) };
-    return { cancel: () => call?.cancel() };
+    const cancel = () => giveUp(unsent(CANCELLED, 'the call was canceled'));
+    let call: UnaryCall | undefined = { isArriving: false, cancel };
+    return {
+      get isArriving() {
+        return call?.isArriving ?? false;
+      },
+      cancel: () => call?.cancel(),
+    };
   }
 
   serverStream<Req extends object, Res extends object>(

@@ -56,7 +56,7 @@ export class CachedSource implements ViewSource<RegistryEvent> {
     this.releaseFile = this.cache.retain(this.file);
     this.cached = this.file.load();
     const { startup, ring } = this.connection;
-    if (this.cached) this.fallbackTimer = startup.wait(ring.tuning.startMs, () => this.onOutage(sink));
+    if (this.cached) this.fallbackTimer = startup.waitForState(ring.tuning.startMs, () => this.onOutage(sink));
     this.source.start({ ...sink, onEvent: (event) => this.onEvent(event, sink) }, undefined);
   }
 

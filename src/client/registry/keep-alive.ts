@@ -32,6 +32,9 @@ interface KeptLease {
 /** Why a lease is no longer renewed: it expired, or a newer registration replaced the instance. */
 export type Ended = 'lost' | 'replaced';
 
+/** How often a wait for a response is checked, within the response timeout. */
+const checksPerTimeout = 4;
+
 type Stream = DuplexStream<KeepAliveRequestIn, KeepAliveResponse>;
 
 export class KeepAlives implements Closable, Movable {
@@ -75,7 +78,9 @@ export class KeepAlives implements Closable, Movable {
     }
     const instance = ref && { namespace: ref.namespace, service: ref.service, id: ref.id };
     const now = performance.now();
-    const times = { dueAt: now + ttlMs / 3, sentAt: 0, expiresAt: now + ttlMs };
+    // The grant may have been queued behind a large response for much of the TTL.
+    const mayBeOld = this.connection.ring.isReceiving(this.connection.ring.tuning.keepAliveTimeoutMs);
+    const times = { dueAt: mayBeOld ? now : now + ttlMs / 3, sentAt: 0, expiresAt: now + ttlMs };
     this.leases.set(lease, { ttlMs, ...times, reported: new Set(), instance, onEnded, onOverdue });
     this.schedule();
   }
@@ -114,20 +119,23 @@ export class KeepAlives implements Closable, Movable {
     this.timer?.cancel();
     if (this.login.isWaiting) return;
     let next = Number.POSITIVE_INFINITY;
+    const now = performance.now();
     for (const lease of this.leases.values())
-      next = Math.min(next, lease.sentAt === 0 ? lease.dueAt : lease.sentAt + this.responseTimeoutMs(lease));
+      next = Math.min(next, lease.sentAt === 0 ? lease.dueAt : this.nextCheckAt(lease, now));
     if (!this.stream) next = Math.max(next, this.reopenAt);
     if (next === Number.POSITIVE_INFINITY) return;
-    this.timer = setLongTimeout(() => this.onTimer(), next - performance.now());
+    this.timer = setLongTimeout(() => this.onTimer(), next - now);
+  }
+
+  private nextCheckAt(lease: KeptLease, now: number): number {
+    const intervalMs = this.responseTimeoutMs(lease) / checksPerTimeout;
+    return lease.sentAt + intervalMs * (Math.floor((now - lease.sentAt) / intervalMs) + 1);
   }
 
   private onTimer(): void {
     const now = performance.now();
     for (const lease of this.leases.values()) {
-      if (lease.sentAt !== 0 && now - lease.sentAt >= this.responseTimeoutMs(lease)) {
-        this.failOver(new QuorateError('UNREACHABLE', 'the member does not respond to keep-alives'));
-        return;
-      }
+      if (lease.sentAt !== 0 && this.hasLeftOverdue(lease, now)) return;
     }
     const stream = this.stream ?? (now >= this.reopenAt ? this.open() : undefined);
     if (stream) {
@@ -139,6 +147,24 @@ export class KeepAlives implements Closable, Movable {
       }
     }
     this.schedule();
+  }
+
+  /**
+   * Leaves the member if a response is overdue, and returns whether it has. The response may be queued behind a large
+   * one. It then gets until the lease is in danger, and the client's other calls stay with the member.
+   */
+  private hasLeftOverdue(lease: KeptLease, now: number): boolean {
+    const timeoutMs = this.responseTimeoutMs(lease);
+    const isReceiving = this.endpoint.isReceiving(timeoutMs);
+    if (now - lease.sentAt < timeoutMs) return false;
+    const error = new QuorateError('UNREACHABLE', 'the member does not respond to keep-alives');
+    if (!isReceiving) this.failOver(error);
+    else if (now < lease.dueAt + (2 * lease.ttlMs) / 3 - timeoutMs) return false;
+    else {
+      this.endpoint = this.connection.ring.after(this.endpoint);
+      this.reopenIn(0);
+    }
+    return true;
   }
 
   private open(): Stream | undefined {

@@ -230,6 +230,11 @@ export class ResumableWatch<Req extends object, Res extends WatchResponse, Item,
     return error?.reason === 'UNREACHABLE' ? undefined : error;
   }
 
+  /** True while the watch's first snapshot may be arriving. */
+  get isAtWork(): boolean {
+    return this.stream !== undefined && this.endpoint.isReceiving(this.connection.ring.tuning.watchQuietMs / 2);
+  }
+
   pause(): void {
     this.paused = true;
     this.stream?.pause();
@@ -573,7 +578,8 @@ export class ResumableWatch<Req extends object, Res extends WatchResponse, Item,
     if (!this.stream) return;
     // The first request to a service waits only so long, and the one member that is up may be the last in the ring.
     const isSearching = this.protocol.allowsStale && !this.origin && this.failures < size - 1;
-    if (performance.now() - this.lastMessageAt <= tuning.watchQuietMs * (isSearching ? searchingFactor : 1)) return;
+    const quietMs = tuning.watchQuietMs * (isSearching ? searchingFactor : 1);
+    if (this.endpoint.isReceiving(quietMs) || performance.now() - this.lastMessageAt <= quietMs) return;
     this.connection.startup.onFailure(this.endpoint, undefined);
     this.failOver('the member stopped sending on a watch', false);
   }

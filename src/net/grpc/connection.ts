@@ -8,6 +8,7 @@ import type { RequestHead } from './head.js';
 import { HeadCache } from './head-cache.js';
 import { type ConnectionMemory, unlimitedMemory } from './memory.js';
 import { httpStatus } from './response-headers.js';
+import { pacedUserAgent, SendPacer } from './send-pacer.js';
 import { SendScheduler } from './send-scheduler.js';
 import { protocolError, Session, type SessionOptions } from './session.js';
 import { Stream, type StreamHost } from './stream.js';
@@ -41,6 +42,7 @@ export class Connection extends Session implements StreamHost {
   readonly memory: ConnectionMemory;
   /** True once the client has announced that it is closing the connection. */
   gotGoAway = false;
+  pacer: SendPacer | undefined;
   private readonly heads = new HeadCache(this.decoder);
   private readonly open = new StreamTable<Stream>();
   private readonly scheduler = new SendScheduler();
@@ -113,6 +115,11 @@ export class Connection extends Session implements StreamHost {
     if (this.retirementReason !== undefined) this.drain(this.retirementReason);
   }
 
+  protected override onPacingPing(): void {
+    this.pacer?.onPingAck();
+    this.onWritable();
+  }
+
   private endWhenIdle(): void {
     if (this.draining && !this.closed && this.open.size === 0) this.end('the last call has ended');
   }
@@ -134,7 +141,7 @@ export class Connection extends Session implements StreamHost {
     this.floodLimit.onReset(performance.now());
   }
 
-  private readonly canSend = (): boolean => this.sendWindow > 0 && !this.output.full;
+  private readonly canSend = (): boolean => this.sendWindow > 0 && !this.output.full && !this.pacer?.isFull;
 
   // ---- incoming frames ----
 
@@ -175,6 +182,7 @@ export class Connection extends Session implements StreamHost {
       this.drain(this.rejection());
       return;
     }
+    if (this.lastStream === 0 && head && asksForPacing(head)) this.pacer = new SendPacer(() => this.sendPacingPing());
     this.lastStream = id;
     if (this.draining) {
       this.output.reset(id, ErrorCode.REFUSED_STREAM);
@@ -230,4 +238,8 @@ export class Connection extends Session implements StreamHost {
     else if (bytes === 0) stream.abort(ErrorCode.PROTOCOL_ERROR);
     else stream.addWindow(bytes);
   }
+}
+
+function asksForPacing({ metadata }: RequestHead): boolean {
+  return String(metadata.get('user-agent')[0]).startsWith(pacedUserAgent);
 }

@@ -12,6 +12,8 @@ export interface CallRequest {
   readonly path: string;
   readonly metadata: SentMetadata;
   readonly timeoutMs?: number;
+  /** A receive window for this call that is larger than the connection's `windowBytes`. */
+  readonly windowBytes?: number | undefined;
 }
 
 export interface CallEvents {
@@ -44,6 +46,7 @@ export class OutgoingCall {
   private host: CallHost | undefined;
   private readonly queue = new SendQueue();
   private readonly reader: MessageReader;
+  private readonly windowBytes: number;
   private readonly timer: NodeJS.Timeout | undefined;
   private readonly deadline: number | undefined;
   private sending: 'open' | 'ending' | 'ended' = 'open';
@@ -61,6 +64,7 @@ export class OutgoingCall {
     private readonly onFinished: (call: OutgoingCall) => void,
   ) {
     this.reader = new MessageReader(limits.messageBytes, 'identity');
+    this.windowBytes = request.windowBytes ?? limits.windowBytes;
     const { timeoutMs } = request;
     if (timeoutMs === undefined || timeoutMs > maxTimerMs) return;
     this.deadline = performance.now() + timeoutMs;
@@ -68,6 +72,11 @@ export class OutgoingCall {
       () => this.finish(localStatus(DEADLINE_EXCEEDED, 'deadline exceeded')),
       Math.ceil(timeoutMs),
     );
+  }
+
+  /** True while a part of a message has arrived. */
+  get isArriving(): boolean {
+    return this.reader.bytes > 0;
   }
 
   /** The caller must not modify the buffer afterwards. */
@@ -114,6 +123,8 @@ export class OutgoingCall {
     this.host = host;
     this.id = id;
     host.output.headers(0, id, requestHead(origin, path, { ...metadata, ...timeout }));
+    const extraBytes = this.windowBytes - this.limits.windowBytes;
+    if (extraBytes > 0) host.output.windowUpdate(id, extraBytes);
     this.addWindow(window);
   }
 
@@ -129,8 +140,7 @@ export class OutgoingCall {
 
   onData(content: Buffer, consumed: number): void {
     this.consumed += consumed;
-    if (this.consumed > this.limits.windowBytes)
-      throw protocolError('received more data than the flow control window allows');
+    if (this.consumed > this.windowBytes) throw protocolError('received more data than the flow control window allows');
     this.reader.push(content);
     this.deliver();
   }
@@ -166,7 +176,7 @@ export class OutgoingCall {
       this.finish(
         this.reader.bytes === 0 ? this.ending : localStatus(INTERNAL, 'the response ended in the middle of a message'),
       );
-    else if (this.consumed * 2 >= this.limits.windowBytes) {
+    else if (this.consumed * 2 >= this.windowBytes) {
       this.host?.output.windowUpdate(this.id, this.consumed);
       this.consumed = 0;
     }

@@ -1,6 +1,7 @@
 /** Sends a message as one frame if flow control allows it, and otherwise frame by frame from a queue. */
 import { FrameType } from './frames.js';
 import type { Output } from './output.js';
+import type { SendPacer } from './send-pacer.js';
 
 /** The send state of a stream. */
 export interface SendingStream {
@@ -16,16 +17,18 @@ export interface SendingHost {
   sendWindow: number;
   /** Maximum frame size to send to the peer. */
   readonly peerFrameBytes: number;
+  readonly pacer?: SendPacer | undefined;
 }
 
 /** Sends a message if it fits in one frame and in both windows. @returns whether it was sent */
 export function trySendMessage(host: SendingHost, stream: SendingStream, message: Buffer): boolean {
   const bytes = message.length + 5;
   const fits = bytes <= stream.sendWindow && bytes <= host.sendWindow && bytes <= host.peerFrameBytes;
-  if (!fits || host.output.full) return false;
+  if (!fits || host.output.full || host.pacer?.isFull) return false;
   stream.sendWindow -= bytes;
   host.sendWindow -= bytes;
   host.output.message(0, stream.id, message);
+  host.pacer?.onSent(bytes);
   return true;
 }
 
@@ -37,6 +40,7 @@ export function sendFrame(host: SendingHost, stream: SendingStream, queue: SendQ
   host.output.frame(FrameType.DATA, 0, stream.id, bytes);
   stream.sendWindow -= bytes.length;
   host.sendWindow -= bytes.length;
+  host.pacer?.onSent(bytes.length);
   return true;
 }
 

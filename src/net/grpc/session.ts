@@ -32,6 +32,7 @@ const unreadBytes = 1024 * 1024;
 const pingBytes = Buffer.from('quorate?');
 /** The round-trip ping needs its own payload, so that its ACK is not mistaken for a keepalive ACK. */
 const timedPingBytes = Buffer.from('how far?');
+const pacingPingBytes = Buffer.from('so far?!');
 /** The payload of the pings with which grpc-go estimates the bandwidth-delay product (BDP). */
 const bdpPingBytes = Buffer.of(2, 4, 16, 16, 9, 14, 7, 7);
 
@@ -111,6 +112,8 @@ export abstract class Session {
   protected onSettingsReceived(): void {}
   /** Called when the peer acknowledges sendTimedPing(). */
   protected onTimedPing(): void {}
+  /** Called when the peer acknowledges sendPacingPing(). */
+  protected onPacingPing(): void {}
 
   // ---- lifecycle ----
 
@@ -131,6 +134,10 @@ export abstract class Session {
 
   protected sendTimedPing(): void {
     this.output.frame(FrameType.PING, 0, 0, timedPingBytes);
+  }
+
+  protected sendPacingPing(): void {
+    this.output.frame(FrameType.PING, 0, 0, pacingPingBytes);
   }
 
   destroy(): void {
@@ -296,6 +303,7 @@ export abstract class Session {
     if (payload.length !== 8) throw sizeError('PING');
     if ((flags & Flag.ACK) !== 0) {
       if (payload.equals(timedPingBytes)) this.onTimedPing();
+      else if (payload.equals(pacingPingBytes)) this.onPacingPing();
       else this.liveness.onPingAck();
       return;
     }

@@ -167,7 +167,7 @@ export class Sync {
     }
     if (this.stopping.signal.aborted) return;
     if (!directory) this.expectEvent(connectMs);
-    else this.idleTimer = this.connection.startup.wait(connectMs, () => this.onSilence(), !this.documents);
+    else this.idleTimer = this.connection.startup.waitForState(connectMs, () => this.onSilence(), !this.documents);
     this.source.start(
       {
         onEvent: (event) => this.onEvent(event),

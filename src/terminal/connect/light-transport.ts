@@ -5,12 +5,14 @@
 import { connect, isIP, type LookupFunction, type Socket } from 'node:net';
 import { connect as connectTls, type SecureContext } from 'node:tls';
 import { limits } from '../../base/limits.js';
+import { DownloadMeter } from '../../client/connection/download-meter.js';
 import type { Arrange } from '../../client/connection/name-addresses.js';
 import { hostOf, secureContext, type TlsOptions } from '../../client/connection/tls.js';
 import type { OpenTransport } from '../../client/connection/transport.js';
 import type { Tuning } from '../../client/options.js';
 import { Channel } from '../../net/grpc/channel.js';
 import { defaultDialTiming } from '../../net/grpc/hedged-dial.js';
+import { clusterService } from '../../wire/proto/gen/quorate.js';
 import { lookupWithFallback } from './lookup.js';
 import { MessageStream } from './message-stream.js';
 
@@ -23,6 +25,7 @@ export function openChannel(
   tuning: Timings,
   messageBytes: number,
   arrange?: Arrange,
+  meter?: DownloadMeter,
 ): Channel {
   // Fail now if the options are invalid.
   secureContext(tls);
@@ -30,7 +33,11 @@ export function openChannel(
   return new Channel({
     authority: address,
     isEncrypted: tls !== undefined,
-    dial: () => dial(address, secureContext(tls), lookup),
+    dial: () => {
+      const socket = dial(address, secureContext(tls), lookup);
+      meter?.add(socket);
+      return socket;
+    },
     messageBytes,
     windowBytes: limits.clientWindowBytes,
     ...defaultDialTiming,
@@ -47,17 +54,24 @@ export function openChannel(
 }
 
 export const lightTransport: OpenTransport = (address, tls, tuning, arrange) => {
-  const channel = openChannel(address, tls, tuning, limits.clientMessageBytes, arrange);
+  const meter = new DownloadMeter();
+  const channel = openChannel(address, tls, tuning, limits.clientMessageBytes, arrange, meter);
   return {
     get connection() {
       return channel.established;
     },
+    get receivingAt() {
+      return meter.progressAt;
+    },
     unary: (method, request, metadata, deadline, done) =>
-      new MessageStream(channel, method, { metadata, timeoutMs: Math.max(1, deadline - Date.now()) })
+      new MessageStream(channel, method, { metadata, timeoutMs: Math.max(1, deadline - Date.now()) }, meter)
         .send(request)
         .unaryResponse(done),
-    serverStream: (method, request, metadata) => new MessageStream(channel, method, { metadata }).send(request),
-    duplexStream: (method, metadata) => new MessageStream(channel, method, { metadata }),
+    serverStream: (method, request, metadata) => {
+      const windowBytes = method.path === clusterService.snapshot.path ? limits.backupWindowBytes : undefined;
+      return new MessageStream(channel, method, { metadata, windowBytes }, meter).send(request);
+    },
+    duplexStream: (method, metadata) => new MessageStream(channel, method, { metadata }, meter),
     disconnect: () => channel.disconnect(),
     close: () => channel.close(),
   };
