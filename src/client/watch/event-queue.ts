@@ -23,21 +23,31 @@ interface Queued<Event> {
   readonly event: Event;
   readonly bytes: number;
   readonly arrivedAt: number;
+  readonly isReplayed: boolean;
 }
 
-export class EventQueue<Event extends { readonly kind: string }> {
+export class EventQueue<Event extends { readonly kind: string; readonly conflated?: boolean }> {
   private queued: Queued<Event>[] = [];
   private bytes = 0;
 
-  constructor(private readonly conflation: Conflation<Event> | undefined) {}
+  /**
+   * @param isReplaying True if the watch starts with history, of which the consumer must get every change. No message
+   * marks its end, so it lasts until the member itself has conflated changes or sent a snapshot.
+   */
+  constructor(
+    private readonly conflation: Conflation<Event> | undefined,
+    private isReplaying = false,
+  ) {}
 
   get isFull(): boolean {
-    return this.queued.length >= minEvents && (!this.conflation || this.bytes >= limits.clientWindowBytes);
+    const readsAhead = this.conflation !== undefined && !this.isReplaying;
+    return this.queued.length >= minEvents && (!readsAhead || this.bytes >= limits.clientWindowBytes);
   }
 
   push(event: Event): void {
     const bytes = this.conflation?.bytesOf(event) ?? 0;
-    this.queued.push({ event, bytes, arrivedAt: performance.now() });
+    if (event.conflated || event.kind === 'snapshot') this.isReplaying = false;
+    this.queued.push({ event, bytes, arrivedAt: performance.now(), isReplayed: this.isReplaying });
     this.bytes += bytes;
   }
 
@@ -55,7 +65,7 @@ export class EventQueue<Event extends { readonly kind: string }> {
 
   private get isLagging(): boolean {
     const [oldest] = this.queued;
-    if (!oldest || performance.now() - oldest.arrivedAt <= lagMs) return false;
+    if (!oldest || oldest.isReplayed || performance.now() - oldest.arrivedAt <= lagMs) return false;
     const { length } = this.queued;
     return (length - lagEvents) * (this.bytes / length) >= lagBytes;
   }
@@ -84,7 +94,7 @@ const itemBytes = 64;
 export const configConflation: Conflation<ConfigEvent> = {
   bytesOf: (event) =>
     (event.kind === 'progress' ? [] : event.items).reduce(
-      (bytes, { value }) => bytes + itemBytes + value.length,
+      (bytes, { key, value, comment }) => bytes + itemBytes + key.length + value.length + comment.length,
       eventBytes,
     ),
   combine: (changes: readonly ConfigChangesEvent[]) => ({
@@ -101,8 +111,11 @@ export const configConflation: Conflation<ConfigEvent> = {
 export const registryConflation: Conflation<RegistryEvent> = {
   bytesOf: (event) => {
     if (event.kind === 'progress') return eventBytes;
-    const count = event.kind === 'snapshot' ? event.items.length : event.updated.length + event.removed.length;
-    return eventBytes + 2 * itemBytes * count;
+    const [instances, removed] = event.kind === 'snapshot' ? [event.items, []] : [event.updated, event.removed];
+    let bytes = eventBytes + 2 * itemBytes * (instances.length + removed.length);
+    for (const { metadata } of instances)
+      for (const [name, value] of Object.entries(metadata)) bytes += name.length + value.length;
+    return bytes;
   },
   combine: (changes: readonly RegistryChangesEvent[]) => {
     const latest = latestOf(

@@ -40,8 +40,8 @@ export class Watch<Event extends { readonly kind: string; readonly revision: num
     private readonly options: WatchOptions = {},
     conflation?: Conflation<Event>,
   ) {
-    this.queue = new EventQueue(conflation);
     const { afterRevision } = options;
+    this.queue = new EventQueue(conflation, afterRevision != null);
     this.afterRevision = afterRevision == null ? undefined : integer(afterRevision, 'afterRevision');
   }
 

@@ -1,5 +1,6 @@
 /** A slow consumer's events, against a model that applies every change. */
 import { describe, expect, it, vi } from 'vitest';
+import { present } from '../../../src/base/assert.js';
 import { seededRandom } from '../../../src/base/random.js';
 import {
   type Conflation,
@@ -7,14 +8,16 @@ import {
   EventQueue,
   registryConflation,
 } from '../../../src/client/watch/event-queue.js';
+import type { WatchSink, WatchSource } from '../../../src/client/watch/resumable-watch.js';
+import { Watch } from '../../../src/client/watch/watch.js';
 import { chosenSeeds, noteSeed, seedRange } from '../../support/seeds.js';
 import { freezeTime } from '../../support/virtual-time.js';
 
 const value = Buffer.alloc(100);
 /** Has the fields that the queue reads from both a document and an instance. */
 const item = (name: string, revision: number, deleted = false) => ({
-  ...{ namespace: 'prod', key: name, value, deleted },
-  ...{ service: 'web', id: name, revision },
+  ...{ namespace: 'prod', key: name, value, comment: '', deleted },
+  ...{ service: 'web', id: name, metadata: {}, revision },
 });
 type Item = ReturnType<typeof item>;
 
@@ -73,6 +76,58 @@ describe.each([
 
   it('is full after about a window of small events', () => {
     expect([filled(4_000).isFull, filled(7_000).isFull]).toEqual([false, true]);
+  });
+
+  it('counts the comment of a document and the metadata of an instance', () => {
+    const queue = filled(0);
+    const text = 'x'.repeat(4_000);
+    const large = { ...item('a', 1), comment: text, metadata: { text } };
+    for (let revision = 1; revision <= 300; revision++) queue.push({ ...change(revision), ...fieldsOf(large) });
+    expect(queue.isFull).toBe(true);
+    vi.advanceTimersByTime(1_001);
+    expect(queue.take()).toMatchObject({ revision: 300, conflated: true });
+  });
+
+  describe('with afterRevision', () => {
+    /** Returns the revisions that a consumer gets if it takes the first event, and the others a minute later. */
+    async function readLate(events: readonly Event[]) {
+      freezeTime();
+      const unsent = [...events];
+      let sink: WatchSink<Event> | undefined;
+      let isPaused = false;
+      const send = () => {
+        isPaused = false;
+        while (!isPaused && unsent.length > 0) sink?.onEvent(present(unsent.shift(), 'an event is left'));
+      };
+      const source: WatchSource<Event> = {
+        start: (started) => {
+          sink = started;
+        },
+        pause: () => {
+          isPaused = true;
+        },
+        ...{ resume: send, close() {}, acknowledge() {}, drifts: 0 },
+      };
+      const watch = new Watch(source, { afterRevision: 0 }, conflation as unknown as Conflation<Event>);
+      const first = watch.next();
+      send();
+      const revisions = [(await first).value?.revision];
+      while (revisions.at(-1) !== events.length) {
+        vi.advanceTimersByTime(60_000);
+        revisions.push((await watch.next()).value?.revision);
+      }
+      return revisions;
+    }
+    const upTo = (count: number) => Array.from({ length: count }, (_, index) => index + 1);
+
+    it('delivers every change of the history, however slow the consumer', async () => {
+      expect(await readLate(upTo(1_000).map((revision) => change(revision)))).toEqual(upTo(1_000));
+    });
+
+    it('conflates once the member has done so', async () => {
+      const events = upTo(2_000).map((revision) => ({ ...change(revision), conflated: revision === 1_000 }));
+      expect(await readLate(events)).toEqual([...upTo(999), 2_000]);
+    });
   });
 
   it.each(chosenSeeds(seedRange(1, 3)))('shows only states that existed, in order (seed %i)', (seed) => {
