@@ -28,7 +28,6 @@ import type { Connection } from '../connection/connection.js';
 import { readMessage } from '../connection/read.js';
 import type { CallOptions, Input, ReadOptions } from '../options.js';
 import { warnAboutUsage } from '../warnings.js';
-import { configConflation } from '../watch/event-queue.js';
 import type { ConfigChangesEvent, ConfigEvent, WatchOptions } from '../watch/events.js';
 import { LiveView, type ViewOptions } from '../watch/view.js';
 import { Watch } from '../watch/watch.js';
@@ -508,7 +507,7 @@ export class ConfigClient {
    * }
    */
   watch(options: ConfigWatchOptions): Watch<ConfigEvent> {
-    return new Watch(new ConfigSource(this.connection, options), options, configConflation);
+    return new Watch(new ConfigSource(this.connection, options), options);
   }
 
   /**

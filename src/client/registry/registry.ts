@@ -17,7 +17,6 @@ import type { CallOptions, Input, ReadOptions } from '../options.js';
 import { ServiceWatch } from '../sharing/service-watch.js';
 import { StreamPool } from '../sharing/stream-pool.js';
 import { warnAboutUsage } from '../warnings.js';
-import { registryConflation } from '../watch/event-queue.js';
 import type { RegistryChangesEvent, RegistryEvent, WatchOptions } from '../watch/events.js';
 import { LiveView, type ViewOptions, type ViewSource } from '../watch/view.js';
 import { Watch } from '../watch/watch.js';
@@ -355,7 +354,7 @@ export class RegistryClient {
         this.connection.ring.log,
         'registry.watch() ignores "service", and watches all services of the namespace; use { services: [name] }',
       );
-    return new Watch(registryFollower(this.connection, options, options.subscriber), options, registryConflation);
+    return new Watch(registryFollower(this.connection, options, options.subscriber), options);
   }
 
   /** Counts a request to an instance for canary analysis. @internal */

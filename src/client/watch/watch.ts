@@ -4,9 +4,12 @@ import { isDenial, type QuorateError } from '../../base/errors.js';
 import { addAbortListener, removeAbortListener } from '../abort-listeners.js';
 import { integer } from '../checks.js';
 import type { Closable } from '../connection/connection.js';
-import { type Conflation, EventQueue } from './event-queue.js';
 import type { WatchOptions } from './events.js';
 import type { WatchSink, WatchSource } from './resumable-watch.js';
+
+/** The queue's high- and low-water marks, at which the stream is paused and resumed. */
+const queueHigh = 16;
+const queueLow = 4;
 
 interface Waiter<Event> {
   resolve(result: IteratorResult<Event, undefined>): void;
@@ -16,7 +19,7 @@ interface Waiter<Event> {
 /**
  * An async iterator of watch events. The watch starts on the first `next()`.
  *
- * A slow consumer gets conflated changes, and this process buffers only a few MiB for it. Iteration
+ * A slow consumer causes backpressure: the member coalesces changes instead of this process buffering them. Iteration
  * ends on `break`, `close()`, an aborted signal or when the client is closed. It throws if the cluster rejects it
  * at its start, as with INVALID_NAME, or denies access later. After any other error, it retries.
  */
@@ -26,7 +29,7 @@ export class Watch<Event extends { readonly kind: string; readonly revision: num
   /** If set before the start, this reports in place of the client that the watch gets no updates. @internal */
   onStall: ((error: QuorateError) => void) | undefined;
   private hasEvents = false;
-  private readonly queue: EventQueue<Event>;
+  private readonly queue: Event[] = [];
   private readonly waiters: Waiter<Event>[] = [];
   private state: 'new' | 'running' | 'paused' | 'ended' = 'new';
   private error: QuorateError | undefined;
@@ -38,10 +41,8 @@ export class Watch<Event extends { readonly kind: string; readonly revision: num
   constructor(
     private readonly source: WatchSource<Event>,
     private readonly options: WatchOptions = {},
-    conflation?: Conflation<Event>,
   ) {
     const { afterRevision } = options;
-    this.queue = new EventQueue(conflation, afterRevision != null);
     this.afterRevision = afterRevision == null ? undefined : integer(afterRevision, 'afterRevision');
   }
 
@@ -54,9 +55,9 @@ export class Watch<Event extends { readonly kind: string; readonly revision: num
     if (this.state === 'new') this.start();
     if (this.taken !== undefined && this.state !== 'ended') this.source.acknowledge(this.taken);
     this.taken = undefined;
-    const event = this.queue.take();
+    const event = this.queue.shift();
     if (event) {
-      if (this.state === 'paused' && !this.queue.isFull) {
+      if (this.state === 'paused' && this.queue.length <= queueLow) {
         this.state = 'running';
         this.source.resume();
       }
@@ -80,7 +81,7 @@ export class Watch<Event extends { readonly kind: string; readonly revision: num
 
   /** Ends the iteration and discards any buffered events. */
   close(): void {
-    this.queue.clear();
+    this.queue.length = 0;
     this.end(undefined);
   }
 
@@ -117,7 +118,7 @@ export class Watch<Event extends { readonly kind: string; readonly revision: num
       return;
     }
     this.queue.push(event);
-    if (!this.queue.isFull || this.state !== 'running') return;
+    if (this.queue.length < queueHigh || this.state !== 'running') return;
     this.state = 'paused';
     this.source.pause();
   }
