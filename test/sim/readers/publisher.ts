@@ -27,7 +27,7 @@ export class Publisher {
   private act(): void {
     this.later();
     const member = this.dice.pick(this.around.members);
-    if (!member.replica || member.scope.paused || member.replica.machine.level < since.releases) return;
+    if (!member.replica || member.scope.paused || member.replica.machine.level < since.canaryAnalysis) return;
     const tag = this.around.nextTag();
     this.around.calls.write(member, { tag, command: this.command(tag), requestId: '' }, 2_000, () => {}, this);
   }
