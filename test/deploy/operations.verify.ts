@@ -277,7 +277,7 @@ test('rotate the CA', async () => {
       await follow(upgrade, 'Rolling restart');
       await site.type(`${step('quorate invite')} n1 ${first}; ${step('quorate certs member')} n1 ${first}`);
       expect(await site.type(`${step('quorate certs show')} n1.join && rm n1.join`)).toContain('n1');
-      await site.type(`${step('quorate certs client')} billing\n${step('quorate doctor')}`);
+      await site.type(`${step('quorate certs client')} billing\nquorate doctor`);
     }),
   );
   await expect(readWithOldCa()).rejects.toThrow(/certificate/);
