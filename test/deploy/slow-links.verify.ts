@@ -115,5 +115,8 @@ test('a member catches up from a Raft snapshot over a slow link', async () => {
   ({ leader, followers, term } = await members.settled(all));
   follower = followers[0] ?? '';
   await catchUp(12, 10);
-  expect((await site.logs()).match(/sending a Raft snapshot/g)).toHaveLength(1);
+  const logs = await site.logs();
+  // A leader that compacts its log just after the member has stopped tries once, and cannot connect.
+  const refused = logs.match(/snapshot to n\d failed: connect ECONNREFUSED/g) ?? [];
+  expect(logs.match(/sending a Raft snapshot/g)).toHaveLength(1 + refused.length);
 });
