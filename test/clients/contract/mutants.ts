@@ -76,7 +76,7 @@ const mutants: readonly Mutant[] = [
       TypeScript: [
         'connection/redialer.ts',
         '() => this.replace()',
-        '() => (this.replace(), this.current.getChannel().getConnectivityState(true))',
+        '() => (this.replace(), this.client.getChannel().getConnectivityState(true))',
       ],
       Python: ['_channel.py', 'attempts = Round(', 'self._members.move_to(self._members._urls[0]); attempts = Round('],
       Go: ['transport.go', 'failed, retryUntil := ', 'if via == t.control { first = 0 }; failed, retryUntil := '],
