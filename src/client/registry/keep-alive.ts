@@ -157,13 +157,13 @@ export class KeepAlives implements Closable, Movable {
     const timeoutMs = this.responseTimeoutMs(lease);
     const isReceiving = this.endpoint.isReceiving(timeoutMs);
     if (now - lease.sentAt < timeoutMs) return false;
-    const error = new QuorateError('UNREACHABLE', 'the member does not respond to keep-alives');
-    if (!isReceiving) this.failOver(error);
-    else if (now < lease.dueAt + (2 * lease.ttlMs) / 3 - timeoutMs) return false;
-    else {
-      this.endpoint = this.connection.ring.after(this.endpoint);
-      this.reopenIn(0);
+    if (!isReceiving) {
+      this.failOver(new QuorateError('UNREACHABLE', 'the member does not respond to keep-alives'));
+      return true;
     }
+    if (now < lease.dueAt + (2 * lease.ttlMs) / 3 - timeoutMs) return false;
+    this.endpoint = this.connection.ring.after(this.endpoint);
+    this.reopenIn(0);
     return true;
   }
 
