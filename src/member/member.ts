@@ -35,6 +35,7 @@ export class Member {
   private readonly removal: Promise<'removed'>;
   private onRemoved: () => void = () => {};
   private isRemoved = false;
+  private isStopRequested = false;
   /** True once the components are starting. From then on a signal triggers a graceful stop. */
   hasStarted = false;
 
@@ -55,6 +56,9 @@ export class Member {
         this.isRemoved = true;
         resolve('removed');
       };
+    });
+    void stop.then(() => {
+      this.isStopRequested = true;
     });
     // Avoids an unhandled rejection if the failure occurs before run() awaits it.
     this.failure.catch(() => {});
@@ -100,6 +104,8 @@ export class Member {
       isRemoved,
     });
 
+    // The process is already exiting, and would not wait for an orderly stop.
+    if (this.isStopRequested) return ExitCode.OK;
     channel(memberLoadedChannel).publish(undefined);
     this.hasStarted = true;
     await components.start();

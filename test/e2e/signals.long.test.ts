@@ -1,5 +1,5 @@
 /** Signal handling of CLI processes, as PID 1 in a container and when their terminal closes. */
-import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
+import { type ChildProcess, execFileSync, spawn, spawnSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { mkdir, writeFile } from 'node:fs/promises';
 import path from 'node:path';
@@ -77,12 +77,16 @@ const insideOf = (run: Run): Promise<number> =>
 const listens = (pid: number): boolean =>
   BigInt(`0x${/SigCgt:\s+(\w+)/.exec(readFileSync(`/proc/${pid}/status`, 'latin1'))?.[1]}`) % 2n === 1n;
 
-/** Sends the signal and asserts that the process exits with the code within Docker's grace period. */
-async function expectStop(run: Run, code: number, signal = 'SIGTERM'): Promise<void> {
+/** Asserts that the process exits with the code within Docker's grace period. */
+async function expectExit(run: Run, code: number): Promise<void> {
   const told = performance.now();
-  process.kill(await insideOf(run), signal);
   expect({ code: await run.ended(), output: run.output }).toEqual({ code, output: run.output });
   expect(performance.now() - told).toBeLessThan(dockerMs);
+}
+
+async function expectStop(run: Run, code: number, signal = 'SIGTERM'): Promise<void> {
+  process.kill(await insideOf(run), signal);
+  await expectExit(run, code);
 }
 
 beforeAll(async () => {
@@ -94,12 +98,28 @@ afterEach(async () => {
 });
 afterAll(() => cluster.stop());
 
+it('a member that is stopped during startup does not come up, however long its process takes to exit', async () => {
+  const program = `
+    const { runMember } = await import('${new URL('../../dist/member/start-member.js', import.meta.url)}');
+    void runMember({ name: 'n1', settingsPath: 'cluster.yml' });
+    process.emit('SIGTERM', 'SIGTERM');`;
+  const run = start(process.execPath, ['--input-type=module', '--eval', program]);
+  await expectExit(run, 0);
+  expect(run.output).toContain('stopped during startup');
+  expect(run.output).not.toContain('member is up');
+});
+
 describe.skipIf(noNamespaces)('as PID 1', () => {
   it.each(['member', 'up'])('%s can be stopped right after it starts', async (command) => {
-    const run = asProcess1(...(command === 'member' ? memberLine : ['up']));
+    // The settings come through a pipe after the signal. Otherwise the start could finish before a slow test sends it.
+    const settings = `${command}.fifo`;
+    execFileSync('mkfifo', [file(settings)]);
+    const run = asProcess1(command, '--settings', settings, ...(command === 'member' ? ['--name', 'n1'] : []));
     const pid = await insideOf(run);
     await until('it listens', () => listens(pid));
-    await expectStop(run, 0);
+    process.kill(pid, 'SIGTERM');
+    start('cp', ['cluster.yml', settings]);
+    await expectExit(run, 0);
     expect(run.output).not.toContain('member is up');
   });
 
