@@ -2,9 +2,11 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { keyOfText, NO_LEASE } from '../../../src/base/ids.js';
 import { limits } from '../../../src/base/limits.js';
+import { seededRandom } from '../../../src/base/random.js';
 import type { Operation } from '../../../src/core/machine/types.js';
 import { EtcdWatchStream } from '../../../src/protocols/etcd/watch-stream.js';
 import { kvService, WatchRequest, type WatchRequestIn, WatchResponse } from '../../../src/wire/proto/gen/etcd.js';
+import { _mvccpb_Event_EventType as EventType } from '../../../src/wire/proto/gen/mvccpb/Event.js';
 import { FakeReplica } from '../../support/fake-replica.js';
 import { streamingCall } from '../../support/streaming-call.js';
 import { until } from '../../support/until.js';
@@ -140,20 +142,18 @@ describe('over the wire', () => {
     await watch.created('..');
     const { deleted } = await etcd.call(kvService.deleteRange, { key: Buffer.of(0), range_end: Buffer.of(0) });
     await etcd.put('a', 'after');
-    const messages = await watch.take(4);
-    const big = messages.filter(({ events }) => events.length > 1);
-    expect(big.map(({ events }) => events.length)).toEqual([Number(deleted), Number(deleted)]);
-    for (const { events, watch_id } of big) {
-      const keys = events.map(({ kv }) => `${kv?.key}`);
+    for (const id of ['0', '1']) {
+      const messages = () => watch.messages.filter(({ watch_id }) => watch_id === id);
+      const events = () => messages().flatMap((message) => message.events);
+      await until(`watch ${id} has the put`, () => events().some(({ kv }) => `${kv?.value}` === 'after'));
+      expect(events()).toHaveLength(Number(deleted) + 1);
+      // A watch that waited for the other's encoding is catching up, so the put may share the deletion's message.
+      const deletions = messages()[0]?.events.filter(({ type }) => type === EventType.DELETE) ?? [];
+      expect(deletions).toHaveLength(Number(deleted));
+      const keys = deletions.map(({ kv }) => `${kv?.key}`);
       expect(keys).toEqual([...keys].sort());
-      expect(events.every(({ prev_kv }) => (prev_kv?.value.length ?? 0) === (watch_id === '0' ? 7 : 0))).toBe(true);
+      expect(deletions.every(({ prev_kv }) => (prev_kv?.value.length ?? 0) === (id === '0' ? 7 : 0))).toBe(true);
     }
-    expect(
-      messages
-        .slice(2)
-        .map(({ events }) => events.length)
-        .sort(),
-    ).toContain(1);
   });
 });
 
@@ -162,6 +162,7 @@ describe('a stream with a slow client', () => {
   let stream: TestStream;
   let watches: EtcdWatchStream;
   let isPaused: boolean;
+  const seeds = Array.from({ length: 30 }, (_, i) => i + 1);
   const failures: unknown[] = [];
 
   beforeEach(() => {
@@ -300,27 +301,32 @@ describe('a stream with a slow client', () => {
     expect(received()).toEqual(['0@4 created', `0@2 a=${'1'.repeat(5_000)}`, '0@0 canceled compacted 4']);
   });
 
-  it('gets a large revision before the next one, although it is encoded over several turns', async () => {
+  it.each(seeds)('gets a large revision whole and before the next, through stalls: seed %i', async (seed) => {
+    const random = seededRandom(seed);
     for (let i = 0; i < 700; i++) put(`a${String(i).padStart(3, '0')}`, 'before');
     create('a', { range_end: Buffer.from('b'), prev_kv: true });
     create('a', { range_end: Buffer.from('b') });
     received();
     let now = performance.now();
+    const stallRate = random() / 3;
     const clock = vi.spyOn(performance, 'now').mockImplementation(() => {
-      now += 1;
+      if (random() < stallRate) now += 6;
       return now;
     });
     const [key, end] = [keyOfText('a'), keyOfText('b')];
     replica.apply({ kind: 'deleteRange', key, end, prevKv: false });
+    await turns(Math.floor(random() * 3));
     put('a', 'after');
     send({ progress_request: {} });
     await turns(100);
     clock.mockRestore();
     const messages = stream.messages.splice(0).map((message) => WatchResponse.decode(message));
     for (const id of ['0', '1']) {
-      const revisions = messages
-        .filter(({ watch_id }) => watch_id === id)
-        .flatMap(({ events }) => events.map(({ kv, prev_kv }) => `${kv?.mod_revision}${prev_kv?.value ?? ''}`));
+      const own = messages.filter(({ watch_id }) => watch_id === id);
+      expect(own[0]?.events.length).toBeGreaterThanOrEqual(700);
+      const revisions = own.flatMap(({ events }) =>
+        events.map(({ kv, prev_kv }) => `${kv?.mod_revision}${prev_kv?.value ?? ''}`),
+      );
       const before = id === '0' ? 'before' : '';
       expect(revisions).toEqual([...Array.from({ length: 700 }, () => `702${before}`), '703']);
     }
