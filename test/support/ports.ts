@@ -1,1 +1,1 @@
-export { freeNacosPort, freePort, freePorts } from '../../src/testing/ports.js';
+export { freeNacosPort, freePort, freePorts, releasePort } from '../../src/testing/ports.js';

@@ -9,7 +9,7 @@ import { connect, type QuorateClient } from '../../../src/client/index.js';
 import { Network } from '../../chaos/network.js';
 import { runOrThrow } from '../../compat/processes.js';
 import { TestCluster, type TestClusterOptions } from '../../support/cluster.js';
-import { freePort } from '../../support/ports.js';
+import { freePort, releasePort } from '../../support/ports.js';
 import { saveBackup } from '../../support/restore.js';
 import { expectSoon } from './expectations.js';
 
@@ -35,6 +35,7 @@ function lazily<T>(create: () => Promise<T>): () => Promise<T> {
 
 export class Fixtures {
   private readonly cleanups: (() => unknown)[] = [];
+  private readonly ports: number[] = [];
 
   /** @param script the `quorate` command that runs the members */
   constructor(private readonly script = packageFile('dist/cli/main.js')) {}
@@ -79,7 +80,7 @@ export class Fixtures {
     const leader = await cluster.leader();
     const [first = '', second = ''] = cluster.others(leader);
     const { registry } = cluster.pinned(leader);
-    const instance = { namespace: 'partitioned', service: 'db', address: '127.0.0.1', port: await freePort() };
+    const instance = { namespace: 'partitioned', service: 'db', address: '127.0.0.1', port: await this.freePort() };
     const cutOff = async (name: string, id: string) => {
       await registry.grant({ ...instance, id }, { ...longLease, timeoutMs });
       const member = cluster.pinned(name);
@@ -106,7 +107,7 @@ export class Fixtures {
 
   /** A port that drops connection attempts, as a dead host does: its accept queue is full, and its thread is blocked. */
   readonly deadPort = lazily(async () => {
-    const port = await freePort();
+    const port = await this.freePort();
     const worker = new Worker(
       `require('node:net').createServer().listen({ host: '127.0.0.1', port: ${port}, backlog: 1 }, () => {
         require('node:worker_threads').parentPort.postMessage('listening');
@@ -121,8 +122,19 @@ export class Fixtures {
     return port;
   });
 
+  /**
+   * Reserves a port until the clusters have stopped, because an instance may still be registered at it. A process that
+   * runs the contract against every release would run out of ports if it kept them.
+   */
+  async freePort(): Promise<number> {
+    const port = await freePort();
+    this.ports.push(port);
+    return port;
+  }
+
   async close(): Promise<void> {
     for (const cleanup of this.cleanups.splice(0).reverse()) await cleanup();
+    for (const port of this.ports.splice(0)) releasePort(port);
   }
 
   private async start(options: TestClusterOptions, prepare?: (cluster: TestCluster) => Promise<void>): Promise<Site> {

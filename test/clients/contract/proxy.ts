@@ -7,7 +7,6 @@ import type { Writable } from 'node:stream';
 import { type CallCounts, type Outcomes, sumOfCounts } from '../../../src/base/documents/outcomes.js';
 import { configService } from '../../../src/wire/proto/gen/quorate.js';
 import { Link } from '../../chaos/link.js';
-import { freePort } from '../../support/ports.js';
 
 export type Protocol = 'http' | 'grpc';
 
@@ -50,10 +49,15 @@ export class MemberProxy {
   ) {}
 
   /** @param hidden the cluster's client addresses, which a gRPC client would otherwise discover and use directly */
-  static async start(protocol: Protocol, member: string, hidden: readonly string[]): Promise<MemberProxy> {
+  static async start(
+    protocol: Protocol,
+    port: number,
+    member: string,
+    hidden: readonly string[],
+  ): Promise<MemberProxy> {
     const server: Server = protocol === 'grpc' ? http2.createServer() : http.createServer({ keepAliveTimeout: 0 });
     await once(server.listen(0, '127.0.0.1'), 'listening');
-    const link = new Link((server.address() as AddressInfo).port, await freePort());
+    const link = new Link((server.address() as AddressInfo).port, port);
     const proxy = new MemberProxy(`127.0.0.1:${await link.open()}`, server, link, member, hidden);
     server.on('connection', (socket) => proxy.onConnection(socket));
     if (protocol === 'grpc') server.on('session', (session) => proxy.onSession(session));

@@ -7,7 +7,6 @@ import path from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { replaceFile } from '../../../src/base/system/replace-file.js';
 import type { Instance, InstanceData, QuorateClient } from '../../../src/client/index.js';
-import { freePort } from '../../support/ports.js';
 import type { Launch } from '../languages.js';
 import { expectSoon } from './expectations.js';
 import { type Fixtures, longLease, type Site } from './fixtures.js';
@@ -66,7 +65,9 @@ export class Stage {
 
   static async create(setup: Setup): Promise<Stage> {
     const { admin, endpoint } = await setup.fixtures.main();
-    const stage = new Stage(setup, admin, await MemberProxy.start(libraries[setup.library].protocol, endpoint, []));
+    const port = await setup.fixtures.freePort();
+    const member = await MemberProxy.start(libraries[setup.library].protocol, port, endpoint, []);
+    const stage = new Stage(setup, admin, member);
     await stage.put('one');
     return stage;
   }
@@ -83,7 +84,11 @@ export class Stage {
     const endpoints = via.map(({ endpoint }) => endpoint).join();
     return throttle(async () => {
       const program = new Program([...launcher, ...launch.command], directory, {
-        ...{ QUORATE_ENDPOINTS: endpoints, EXPLICIT_ENDPOINTS: endpoints, PORT: String(await freePort()) },
+        ...{
+          QUORATE_ENDPOINTS: endpoints,
+          EXPLICIT_ENDPOINTS: endpoints,
+          PORT: String(await this.fixtures.freePort()),
+        },
         ...(options.service === undefined && { QUORATE_CONSUMER: `worker-${this.programs.length + 1}` }),
         CALLER: this.setup.caller,
         ...launch.env,
@@ -125,7 +130,13 @@ export class Stage {
   /** Returns another way to a member, by default that of the main cluster. */
   async proxy(site?: Site, member?: string): Promise<MemberProxy> {
     const { endpoint, cluster } = site ?? (await this.fixtures.main());
-    const proxy = await MemberProxy.start(libraries[this.library].protocol, member ?? endpoint, cluster.endpoints);
+    const port = await this.fixtures.freePort();
+    const proxy = await MemberProxy.start(
+      libraries[this.library].protocol,
+      port,
+      member ?? endpoint,
+      cluster.endpoints,
+    );
     this.defer(() => proxy.close());
     return proxy;
   }
@@ -153,7 +164,7 @@ export class Stage {
 
   /** Registers an instance of `db`. Unless it is given a port, it refuses connections. */
   async add(id: string, details: Partial<InstanceData> = {}, { registry } = this.admin): Promise<void> {
-    const { port = await freePort() } = details;
+    const { port = await this.fixtures.freePort() } = details;
     await registry.grant(
       { namespace: this.namespace, service: 'db', id, address: '127.0.0.1', port, ...details },
       longLease,
@@ -162,7 +173,7 @@ export class Stage {
 
   /** Registers an instance that responds with its ID. It fails on the path /fail, and never responds on /hang. */
   async addServer(id: string, details: Partial<InstanceData> = {}): Promise<{ isHealthy: boolean }> {
-    const [state, port] = [{ isHealthy: true }, await freePort()];
+    const [state, port] = [{ isHealthy: true }, await this.fixtures.freePort()];
     const server = createServer({ keepAliveTimeout: 0 }, ({ url }, response) => {
       if (url === '/refuse') response.writeHead(401).end();
       else if (url !== '/hang') response.writeHead(url === '/fail' || !state.isHealthy ? 500 : 200).end(id);

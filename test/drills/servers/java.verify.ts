@@ -7,6 +7,7 @@ import { present } from '../../../src/base/assert.js';
 import { until } from '../../../src/testing/index.js';
 import { MemberProxy } from '../../clients/contract/proxy.js';
 import { TestCluster } from '../../support/cluster.js';
+import { freePort } from '../../support/ports.js';
 import { Deployment } from './deployment.js';
 import type { Recipe } from './recipe.js';
 import { javaRecipes } from './recipes/java.js';
@@ -48,7 +49,7 @@ it("the built-in server's responses do not wait for a delayed ACK", async () => 
 it.each(['GlassFish', 'Jetty'])(
   'in %s, an exception is an error, and a caller that leaves a stream is not',
   async (name) => {
-    const member = await MemberProxy.start('http', present(cluster.endpoints[0], 'a member'), []);
+    const member = await MemberProxy.start('http', await freePort(), present(cluster.endpoints[0], 'a member'), []);
     onTestFinished(() => member.close());
     const { deployment, place } = await deploy(name, { QUORATE_ENDPOINTS: member.endpoint });
     await new Promise((resolve) =>

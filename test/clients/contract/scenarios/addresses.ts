@@ -2,7 +2,6 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { connect, createServer } from 'node:net';
 import { pipeline } from 'node:stream';
-import { freePort } from '../../../support/ports.js';
 import { expectSoon } from '../expectations.js';
 import type { Scenario } from '../scenario.js';
 import type { Stage } from '../stage.js';
@@ -24,7 +23,7 @@ export const addresses: readonly Scenario[] = [
     after: { libraries: '0.10.0' },
     async run(s) {
       const { service, oldest, old, current } = await s.fixtures.partitioned();
-      const [hosts, port] = [['127.0.0.1', '127.0.0.2', '127.0.0.3'], await freePort()];
+      const [hosts, port] = [['127.0.0.1', '127.0.0.2', '127.0.0.3'], await s.fixtures.freePort()];
       const launcher = await resolvingTo(s, hosts);
       // Whichever order the client chooses, the member with a quorum is behind its last address.
       const [unused, members] = [[oldest, old, current], new Map<string, string | undefined>()];

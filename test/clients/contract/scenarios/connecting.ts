@@ -5,7 +5,6 @@ import { connect, createServer, type Socket } from 'node:net';
 import { pipeline } from 'node:stream';
 import { setTimeout as pause } from 'node:timers/promises';
 import { authority } from '../../../support/certificates.js';
-import { freePort } from '../../../support/ports.js';
 import { expectSoon, ifPrompt, takes, throughout } from '../expectations.js';
 import type { Fault, MemberProxy } from '../proxy.js';
 import type { Scenario } from '../scenario.js';
@@ -76,7 +75,7 @@ async function slowRelay(s: Stage, { endpoint }: { readonly endpoint: string }) 
     acceptMs = ms;
     for (const socket of sockets.splice(0)) socket.destroy();
   };
-  const port = await freePort();
+  const port = await s.fixtures.freePort();
   await once(relay.listen(port, '127.0.0.1'), 'listening');
   s.defer(() => {
     relay.close();

@@ -6,7 +6,6 @@ import { CertificateFolder } from '../../../../src/cli/pki/folder.js';
 import type { QuorateClient } from '../../../../src/client/index.js';
 import { Link } from '../../../chaos/link.js';
 import { authority } from '../../../support/certificates.js';
-import { freePort } from '../../../support/ports.js';
 import { expectSoon, ifPrompt, throughout } from '../expectations.js';
 import type { Program } from '../program.js';
 import type { Scenario } from '../scenario.js';
@@ -52,7 +51,7 @@ async function checkRecovery(s: Stage, admin: QuorateClient, program: Program, r
 /** Returns a way to the secure cluster. Cutting it forces new TLS handshakes, as the restart of a member does. */
 async function secureLink(s: Stage) {
   const { endpoint } = await s.fixtures.secure();
-  const link = new Link(Number(endpoint.split(':')[1]), await freePort());
+  const link = new Link(Number(endpoint.split(':')[1]), await s.fixtures.freePort());
   s.defer(() => link.close());
   return { link, via: [{ endpoint: `https://127.0.0.1:${await link.open()}` }] };
 }

@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict';
-import { freePort } from '../../../support/ports.js';
 import { ifPrompt, takes, throughout } from '../expectations.js';
 import type { Scenario } from '../scenario.js';
 
@@ -9,7 +8,7 @@ export const registration: readonly Scenario[] = [
     covers: ['`QUORATE_SERVICE`', 'The ID is made of both', 'Its zone and version', '`QUORATE_LISTEN`'],
     except: ['Explicit instance', 'No built-in server'],
     async run(s) {
-      const port = await freePort();
+      const port = await s.fixtures.freePort();
       const place = { QUORATE_ADDRESS: '127.0.0.2', PORT: String(port), QUORATE_LISTEN: `127.0.0.1:${port}` };
       const env = { ...place, QUORATE_SERVICE: s.web, QUORATE_ZONE: 'eu-1', QUORATE_VERSION: '1.2' };
       const { id, address, zone, version } = await s.untilRegistered(await s.serving({ service: s.db, env }));
@@ -83,7 +82,7 @@ export const registration: readonly Scenario[] = [
     name: 'leaves its ID to a process that has taken it, also when it closes',
     covers: ['takes the ID'],
     async run(s) {
-      const [program, port] = [await s.watching({ service: s.web }), await freePort()];
+      const [program, port] = [await s.watching({ service: s.web }), await s.fixtures.freePort()];
       await s.add(program.id, { service: 'web', port });
       await program.untilLogged(/WARN/);
       await program.end('orderly');
