@@ -53,6 +53,7 @@ export class Meters {
   tick(auth: AuthView, busyOrigins: () => Origin[]): void {
     const nowMs = performance.now();
     this.scopes.resetSampling();
+    this.stored.dropIfExpired(nowMs);
     if (this.surplus.size > 0) this.closeSurplus(new Set(busyOrigins()), nowMs);
     if (nowMs - this.windowAtMs < rateWindowMs) return;
     this.previousWindowAtMs = this.windowAtMs;

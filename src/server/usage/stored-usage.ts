@@ -23,6 +23,11 @@ export class StoredUsage {
     if (tookMs > slowMs && machine.status().leases > 1_000) this.validUntilMs = startedAtMs + reuseFactor * tookMs;
     return this.rows;
   }
+
+  /** The rows take about 500 bytes per namespace, which no quota counts. */
+  dropIfExpired(nowMs: number): void {
+    if (nowMs >= this.validUntilMs) this.rows = [];
+  }
 }
 
 export function storageAmounts(scope: string, usage: StorageUsageView): UsageAmounts {

@@ -1,5 +1,5 @@
 import { Socket } from 'node:net';
-import { afterEach, expect, test, vi } from 'vitest';
+import { afterEach, expect, onTestFinished, test, vi } from 'vitest';
 import type { Principal } from '../../../src/base/ids.js';
 import { silentLog } from '../../../src/base/log.js';
 import { originOf } from '../../../src/server/auth/origin.js';
@@ -38,4 +38,28 @@ test('a user does not retain closed connections', async () => {
   await collectGarbage();
   expect(closed.deref()).toBeUndefined();
   expect(meters.users.size).toBe(2);
+});
+
+test.each([
+  { leases: 0, isReused: false },
+  { leases: 1_001, isReused: true },
+])('a usage report with $leases leases is retained only while it can be reused', async ({ leases, isReused }) => {
+  const meters = new Meters(silentLog);
+  const { machine } = new FakeReplica();
+  vi.spyOn(machine, 'status').mockReturnValue({ ...machine.status(), leases });
+  let nowMs = performance.now();
+  // Counting seems to take 20 ms.
+  const clock = vi.spyOn(performance, 'now').mockImplementation(() => {
+    nowMs += 20;
+    return nowMs;
+  });
+  onTestFinished(() => clock.mockRestore());
+  const rows = new WeakRef(meters.stored.read(machine));
+  meters.tick(machine.auth, () => []);
+  expect(meters.stored.read(machine) === rows.deref()).toBe(isReused);
+  const latest = new WeakRef(meters.stored.read(machine));
+  nowMs += 10_000;
+  meters.tick(machine.auth, () => []);
+  await collectGarbage();
+  expect(latest.deref()).toBeUndefined();
 });
