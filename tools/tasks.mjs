@@ -147,8 +147,8 @@ const tasks = {
       ts('test/console/pictures/main.ts'),
     ],
     disk: [
-      'Members on small, full, frozen, read-only and limited file systems, and stalled backups (13 min; needs root and a C compiler)',
-      { needs: ['root', 'c-compiler'], reads: adapters('consul', 'etcd', 'eureka', 'zookeeper') },
+      'Members on small, full, frozen, read-only and limited file systems, and stalled backups (13 min; needs root, a C compiler, and Node.js 26 or micromamba)',
+      { needs: ['root', 'c-compiler', 'node26'], reads: adapters('consul', 'etcd', 'eureka', 'zookeeper') },
       ['unshare', '--mount', ...vitest('test/disk')],
     ],
     scarcity: [

@@ -8,7 +8,7 @@ import { ExitCode } from '../../src/base/errors.js';
 import { kvService } from '../../src/wire/proto/gen/etcd.js';
 import { releasedCommand } from '../compat/built-release.js';
 import { ApiClient } from '../server/api-client.js';
-import { TestCluster } from '../support/cluster.js';
+import { type BootOptions, TestCluster } from '../support/cluster.js';
 import { quorate } from '../support/command.js';
 import { until } from '../support/until.js';
 import { key, MiB, untilRewritten, value } from './site.js';
@@ -26,7 +26,7 @@ async function prepare(fileSystem: string, settings = '') {
   const script = process.env.RELEASE && (await releasedCommand(process.env.RELEASE));
   vi.stubEnv('LD_PRELOAD', library);
   vi.stubEnv('QUORATE_FILE_SYSTEM', fileSystem);
-  const boot = () => cluster.boot('n1', { script });
+  const boot = (options: BootOptions = {}) => cluster.boot('n1', { script, ...options });
   const write = async (count: number): Promise<void> => {
     for (let i = 0; i < count; i++) await etcd.call(kvService.put, { key: Buffer.from(`k${i}`), value });
   };
@@ -72,11 +72,13 @@ test('a sync does not blame another process on a file system without locks', asy
   expect(errors).toMatch(/does not support file locks.*; use a local file system/);
 });
 
-test.runIf('frsize' in statfsSync('/'))('a member on virtiofs reports its true free space', async () => {
+test('a member on virtiofs reports its true free space', async () => {
+  // Node.js 20 does not report the size of a block.
+  const node = path.join(execFileSync('.ci/node-directory', ['26'], { encoding: 'utf8' }).trim(), 'node');
   const { cluster, boot, directory } = await prepare('virtiofs');
-  boot();
+  boot({ node });
   await cluster.leader();
-  const emulated = execFileSync(process.execPath, ['-p', 'fs.statfsSync(process.argv[1]).bsize', directory]);
+  const emulated = execFileSync(node, ['-p', 'fs.statfsSync(process.argv[1]).bsize', directory]);
   expect(Number(emulated.toString())).toBe(MiB);
   let reported = 0;
   await until('the disk is measured', async () => {

@@ -110,6 +110,8 @@ export interface BootOptions {
   readonly preload?: URL;
   /** A command prefix, such as a `Cgroup`'s `launcher`. */
   readonly launcher?: readonly string[];
+  /** The executable of another version of Node.js. */
+  readonly node?: string;
   readonly nodeFlags?: readonly string[];
   /** The `quorate` command of another version. */
   readonly script?: string | undefined;
@@ -269,7 +271,7 @@ export class TestCluster {
 
   /** Starts the process of a member. */
   boot(name: string, options: BootOptions = {}): void {
-    const { clockAheadMs, flags = [], preload, script, launcher = [], nodeFlags = [] } = options;
+    const { clockAheadMs, flags = [], preload, script, launcher = [], node, nodeFlags = [] } = options;
     const { client, peer } = this.member(name);
     const joining = this.joins(name) ? ['--join', this.endpoints.join(','), '--client', client, '--peer', peer] : [];
     const command = script ?? (this.faults ? unbundledMain : main);
@@ -293,7 +295,7 @@ export class TestCluster {
     const bounds = this.limits
       ? { QUORATE_LIMITS: JSON.stringify({ file: limitsFile(command), values: this.limits }) }
       : {};
-    const line = [...launcher, process.execPath, ...nodeFlags, ...imports, ...args, ...flags];
+    const line = [...launcher, node ?? process.execPath, ...nodeFlags, ...imports, ...args, ...flags];
     const limit = this.openFiles === undefined ? [] : ['sh', '-c', `ulimit -n ${this.openFiles}; exec "$@"`, 'sh'];
     // A member that has never run skips the wait for an existing cluster, as under `quorate/testing`.
     const isNew = this.started.includes(name) ? {} : { [newClusterVariable]: '1' };

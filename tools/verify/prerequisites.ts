@@ -73,6 +73,7 @@ const recipes: Record<string, Recipe> = {
   go: { install: [['bash', '.ci/install-go']] },
   helm: conda('kubernetes-helm=4', onPath('helm')),
   helm3: conda('kubernetes-helm=3', [path.join(helm3Prefix, 'bin/helm'), 'version'], helm3Prefix),
+  node26: { install: [['.ci/node-directory', '26']] },
   'python3.14': conda('python=3.14', ['python3.14', '--version'], python314Prefix),
   rust: conda('rust=1', onPath('cargo')),
   rclone: conda('rclone=1', onPath('rclone')),
