@@ -64,6 +64,8 @@ describeInBrowser('the timeline in the console', (visit) => {
     await config.put('git/banner', 'by hand', { comment: 'quick fix' });
     const page = await open('/changes?namespace=git');
     const dialog = page.getByRole('dialog');
+    // Pause live updates: the event stream opens with a reset, which would refresh the preview if it came late.
+    await press(page, /^Live/);
     await undo(page, 'quick fix');
     await sees(dialog, 'Git will overwrite this');
     await sees(dialog.locator('.diff .now'), 'from git');
