@@ -142,6 +142,30 @@ describeInBrowser('comparing, copying and searching documents in the console', (
     );
   });
 
+  it('keeps the selected values visible when their dialog is refreshed, and copies only those', async () => {
+    await root.config.put('eu/sizes.yaml', 'pool: 2\nidle: 2\n');
+    await root.config.put('us/sizes.yaml', 'pool: 1\nidle: 1\n');
+    const page = await open('/config/eu?view=compare&with=us&key=sizes');
+    await press(page, 'Copy single values');
+    const [pool, idle] = [page.getByLabel('pool 1 → 2'), page.getByLabel('idle 1 → 2')];
+    for (const box of [pool, idle]) await box.check();
+
+    // A rejected write refreshes the dialog. The extra value shows when that has happened.
+    await page.route(/documents\/eu\/sizes/, async (route) => {
+      const document = await (await route.fetch()).json();
+      await route.fulfill({ json: { ...document, value: { text: 'pool: 2\nidle: 2\nrefreshed: true\n' } } });
+    });
+    await page.route('**/api/v1/documents/us', (route) => route.fulfill({ status: 400, json: { message: 'no' } }), {
+      times: 1,
+    });
+    await press(page, 'Publish');
+    await page.getByLabel('refreshed not set → true').waitFor();
+    expect([await pool.isChecked(), await idle.isChecked()]).toEqual([true, true]);
+    await idle.uncheck();
+    await press(page, 'Publish');
+    await expect.poll(async () => (await root.config.get('us/sizes.yaml'))?.text()).toBe('pool: 2\nidle: 1\n');
+  });
+
   it('starts a release, and proposes the copy where the target requires review', async () => {
     await root.config.putNamespace('us', { approvals: 1 });
     const page = await open('/config/staging?view=compare&with=eu');

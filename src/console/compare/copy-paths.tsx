@@ -38,11 +38,13 @@ export function CopyPathsDialog({ direction, of, onClose }: Props) {
     [key],
   );
   const comparison = useMemo(() => read.data && compare(parts, ...read.data), [read.data]);
-  const [chosen, setChosen] = useState<readonly ComparedPath[]>([]);
-  const edited = useMemo(
-    () => (typeof comparison === 'object' && chosen.length > 0 ? orReason(() => comparison.copy(chosen)) : undefined),
-    [comparison, chosen],
-  );
+  // The selection holds IDs, because each refresh of the documents creates new paths.
+  const [chosen, setChosen] = useState<readonly string[]>([]);
+  const edited = useMemo(() => {
+    if (typeof comparison !== 'object' || chosen.length === 0) return undefined;
+    const ids = new Set(chosen);
+    return orReason(() => comparison.copy(comparison.paths.filter((each) => ids.has(idOf(each)))));
+  }, [comparison, chosen]);
   const before = read.data?.[1] ?? noContent;
   const result = typeof edited === 'object' ? edited : undefined;
   const after = useMemo(() => (result ? withText(before, result.text) : before), [before, result]);
@@ -50,8 +52,8 @@ export function CopyPathsDialog({ direction, of, onClose }: Props) {
   const change = useChange(before, after);
   const failure = [comparison, edited].find((each) => typeof each === 'string');
   const secrets = sourceSecretsIn(result?.text ?? '', direction);
-  const toggle = (path: ComparedPath) =>
-    setChosen(chosen.includes(path) ? chosen.filter((each) => each !== path) : [...chosen, path]);
+  const toggle = (id: string) =>
+    setChosen(chosen.includes(id) ? chosen.filter((each) => each !== id) : [...chosen, id]);
   return (
     <ChangeDialog
       name={{ namespace: target, key }}
@@ -85,8 +87,8 @@ export function CopyPathsDialog({ direction, of, onClose }: Props) {
 function PathList(props: {
   direction: Direction;
   paths: readonly ComparedPath[];
-  chosen: readonly ComparedPath[];
-  onToggle: (path: ComparedPath) => void;
+  chosen: readonly string[];
+  onToggle: (id: string) => void;
 }) {
   const { direction, paths, chosen, onToggle } = props;
   const shown = (node: Node | undefined) =>
@@ -99,8 +101,8 @@ function PathList(props: {
         Values that differ, in {direction.target} → in {direction.source}
       </legend>
       {paths.slice(0, maxListed).map((each) => (
-        <label class="checkbox" key={JSON.stringify(each.path)}>
-          <input type="checkbox" checked={chosen.includes(each)} onChange={() => onToggle(each)} />
+        <label class="checkbox" key={idOf(each)}>
+          <input type="checkbox" checked={chosen.includes(idOf(each))} onChange={() => onToggle(idOf(each))} />
           <span class="breaks">
             <b>{each.name}</b> {shown(each.target)} → {shown(each.source)}
           </span>
@@ -111,6 +113,10 @@ function PathList(props: {
       )}
     </fieldset>
   );
+}
+
+function idOf({ path }: ComparedPath): string {
+  return JSON.stringify(path);
 }
 
 /** Returns the reason if the documents cannot be compared by value. */
