@@ -111,6 +111,8 @@ describeInBrowser('a document in the console', (visit) => {
     await publish(page, 4);
     expect(String(await stored(name))).toBe(limitsText(20, 2));
 
+    // The write has resumed the live updates.
+    await press(page, /^Live/);
     await press(page, 'Roll back to version 3');
     await sees(page, 'restore version 3');
     await byBen(limitsText(40, 2));
