@@ -1,0 +1,43 @@
+/** A race in the TypeScript guide's server that the drill's traffic rarely hits. */
+import { once } from 'node:events';
+import { connect } from 'node:net';
+import { text } from 'node:stream/consumers';
+import { expect, it, onTestFinished } from 'vitest';
+import { present } from '../../../src/base/assert.js';
+import { until } from '../../../src/testing/index.js';
+import { TestCluster } from '../../support/cluster.js';
+import { Deployment, waitMs } from './deployment.js';
+import { nodeRecipes } from './recipes/node.js';
+
+// During PM2's reload the shared instance stays UP, so a worker accepts connections until the moment it closes.
+it('Fastify serves a request on a connection that it accepted just before it closed', async () => {
+  const cluster = await TestCluster.start({ members: 1 });
+  onTestFinished(() => cluster.stop());
+  const recipe = present(
+    nodeRecipes(cluster.directory).find(({ isProcess1 }) => isProcess1),
+    'the recipe without PM2',
+  );
+  await recipe.build?.();
+  const env = { QUORATE_ENDPOINTS: cluster.endpoints.join() };
+  const around = { admin: cluster.client(), directory: cluster.directory, env, callers: [] };
+  const deployment = new Deployment(around, recipe, 'app');
+  onTestFinished(() => deployment.stop());
+  await deployment.prepare();
+  const place = present(deployment.places[0], 'an instance');
+
+  const socket = connect(place.port, '127.0.0.1');
+  onTestFinished(() => void socket.destroy());
+  await once(socket, 'connect');
+  // Connections are accepted in order, so this response proves that the server has the one above.
+  await deployment.get(place, '');
+  const stopped = deployment.terminate(place);
+  const isRefused = () =>
+    deployment.get(place, '').then(
+      () => false,
+      ({ code }) => code === 'ECONNREFUSED',
+    );
+  await until('it has stopped listening', isRefused, waitMs, 50);
+  socket.write('GET / HTTP/1.1\r\nHost: app\r\n\r\n');
+  const [response] = await Promise.all([text(socket), stopped]);
+  expect(response).toMatch(/^HTTP\/1.1 200 .*\r\n\r\nstable from /s);
+});
