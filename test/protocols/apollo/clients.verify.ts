@@ -1,4 +1,4 @@
-/** Apollo's unmodified Java client. Its only server is the test cluster, on loopback. */
+/** Apollo's unmodified Java client, with RoundRobin.java as its load balancer. Its only server is the test cluster, on loopback. */
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { writeFile } from 'node:fs/promises';
