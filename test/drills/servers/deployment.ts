@@ -3,11 +3,14 @@ import type { ChildProcess } from 'node:child_process';
 import { mkdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
+import { onTestFinished } from 'vitest';
+import { present } from '../../../src/base/assert.js';
 import { ProcessTree } from '../../../src/base/system/process-tree.js';
 import type { QuorateClient } from '../../../src/client/index.js';
 import { freePort, until } from '../../../src/testing/index.js';
 import type { Greeter } from '../../clients/greeter.js';
 import { collect, hasEnded, launch, runOrThrow } from '../../compat/processes.js';
+import type { TestCluster } from '../../support/cluster.js';
 import { httpGet } from '../../support/http-get.js';
 import { type Place, type Recipe, waitCommand } from './recipe.js';
 
@@ -167,4 +170,15 @@ export class Deployment {
   private async repeat(step: () => Promise<void>): Promise<void> {
     for (; !this.isStopped; await pause(pauseMs)) await step();
   }
+}
+
+/** Builds a recipe and runs it without callers until the test ends. `place` is its first instance. */
+export async function deployForTest(cluster: TestCluster, recipe: Recipe, name: string) {
+  await recipe.build?.();
+  const env = { QUORATE_ENDPOINTS: cluster.endpoints.join() };
+  const around = { admin: cluster.client(), directory: cluster.directory, env, callers: [] };
+  const deployment = new Deployment(around, recipe, name);
+  onTestFinished(() => deployment.stop());
+  await deployment.prepare();
+  return { deployment, place: present(deployment.places[0], 'an instance') };
 }

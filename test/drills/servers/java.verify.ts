@@ -8,7 +8,7 @@ import { until } from '../../../src/testing/index.js';
 import { MemberProxy } from '../../clients/contract/proxy.js';
 import { TestCluster } from '../../support/cluster.js';
 import { freePort } from '../../support/ports.js';
-import { Deployment } from './deployment.js';
+import { deployForTest } from './deployment.js';
 import type { Recipe } from './recipe.js';
 import { javaRecipes } from './recipes/java.js';
 
@@ -21,18 +21,12 @@ beforeAll(async () => {
 }, 60_000);
 afterAll(() => cluster?.stop());
 
-async function deploy(name: string, variables: Record<string, string> = {}) {
+function deploy(name: string, variables: Record<string, string> = {}) {
   const recipe = present(
     recipes.find((each) => each.name === name),
     name,
   );
-  await recipe.build?.();
-  const env = { QUORATE_ENDPOINTS: cluster.endpoints.join() };
-  const around = { admin: cluster.client(), directory: cluster.directory, env, callers: [] };
-  const deployment = new Deployment(around, { ...recipe, env: { ...recipe.env, ...variables } }, `app-${deployed++}`);
-  onTestFinished(() => deployment.stop());
-  await deployment.prepare();
-  return { deployment, place: present(deployment.places[0], 'an instance') };
+  return deployForTest(cluster, { ...recipe, env: { ...recipe.env, ...variables } }, `app-${deployed++}`);
 }
 
 it("the built-in server's responses do not wait for a delayed ACK", async () => {

@@ -6,7 +6,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import { present } from '../../../src/base/assert.js';
 import { until } from '../../../src/testing/index.js';
 import { TestCluster } from '../../support/cluster.js';
-import { Deployment, waitMs } from './deployment.js';
+import { deployForTest, waitMs } from './deployment.js';
 import { nodeRecipes } from './recipes/node.js';
 
 // During PM2's reload the shared instance stays UP, so a worker accepts connections until the moment it closes.
@@ -17,13 +17,7 @@ it('Fastify serves a request on a connection that it accepted just before it clo
     nodeRecipes(cluster.directory).find(({ isProcess1 }) => isProcess1),
     'the recipe without PM2',
   );
-  await recipe.build?.();
-  const env = { QUORATE_ENDPOINTS: cluster.endpoints.join() };
-  const around = { admin: cluster.client(), directory: cluster.directory, env, callers: [] };
-  const deployment = new Deployment(around, recipe, 'app');
-  onTestFinished(() => deployment.stop());
-  await deployment.prepare();
-  const place = present(deployment.places[0], 'an instance');
+  const { deployment, place } = await deployForTest(cluster, recipe, 'app');
 
   const socket = connect(place.port, '127.0.0.1');
   onTestFinished(() => void socket.destroy());
