@@ -2,7 +2,7 @@
  * Large responses on a thin link, in virtual time. The members do not pace, as in older releases, so a whole window is
  * queued ahead of every small response.
  */
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
@@ -10,6 +10,8 @@ import { z } from 'zod';
 import { Connection } from '../../../src/client/connection/connection.js';
 import { defaultTuning } from '../../../src/client/options.js';
 import { QuorateClient } from '../../../src/client/quorate-client.js';
+import { SyncDirectory } from '../../../src/programs/sync/directory.js';
+import { Sync } from '../../../src/programs/sync/sync.js';
 import { configService, registryService } from '../../../src/wire/proto/gen/quorate.js';
 import { Link } from '../../chaos/link.js';
 import { freezeTime, timeUntil, untilWithin } from '../../support/virtual-time.js';
@@ -34,9 +36,16 @@ function track(promise: Promise<unknown>) {
 const timeUntilEnd = (outcome: { is: string }, limitMs = 100_000) => timeUntil(() => outcome.is !== 'pending', limitMs);
 const pass = (ms: number) => timeUntil(() => false, ms);
 
+/** Call this before connect(), so that the directory is removed after the client has closed. */
+function scratchDirectory(): string {
+  const directory = mkdtempSync(path.join(tmpdir(), 'quorate-large-'));
+  onTestFinished(() => rmSync(directory, { recursive: true }));
+  return directory;
+}
+
 describe.each(transports)('%s', (_name, openTransport) => {
   /** A get's key is the size of its response, and "hang" gets none from the first member. */
-  async function connect(bytesPerSecond: number) {
+  async function connect(bytesPerSecond: number, cacheDir?: string) {
     const cluster = await FakeCluster.start(2);
     const links = cluster.members.map(({ address }) => new Link(Number(address.split(':')[1])));
     const endpoints = await Promise.all(links.map(async (link) => `127.0.0.1:${await link.open()}`));
@@ -52,7 +61,8 @@ describe.each(transports)('%s', (_name, openTransport) => {
     const note = (_fields: object, message: string) => logged.push(message);
     const log = { debug() {}, info: note, warn: note, error: note };
     freezeTime();
-    const client = new QuorateClient(new Connection({ endpoints, log, random: () => 0 }, openTransport));
+    const connection = new Connection({ endpoints, cacheDir, log, random: () => 0 }, openTransport);
+    const client = new QuorateClient(connection);
     onTestFinished(() => {
       void client.close();
       for (const link of links) link.close();
@@ -73,7 +83,7 @@ describe.each(transports)('%s', (_name, openTransport) => {
         });
       return asked;
     };
-    return { cluster, links, client, get, serveSnapshot, atSecond, logged };
+    return { cluster, links, connection, client, get, serveSnapshot, atSecond, logged };
   }
 
   describe.each([
@@ -97,6 +107,25 @@ describe.each(transports)('%s', (_name, openTransport) => {
       const small = get(1);
       await timeUntilEnd(small);
       expect([small.is, atSecond, logged]).toEqual(['done', ['1'], []]);
+    });
+
+    it.each([
+      ['waits with bulk writes behind a large response', patient.timeoutMs, 0],
+      ['sends bulk writes to another member before they time out', 6_000, 1],
+    ])('%s', async (_what, timeoutMs, expected) => {
+      const { cluster, client, get } = await connect(bytesPerSecond);
+      const asked: number[] = [];
+      for (const [position, member] of cluster.members.entries())
+        member.onBulk((_request, stream) => {
+          asked.push(position);
+          stream.respond({ header, upTo: 1 });
+        });
+      get(1_000_000, patient);
+      await pass(100);
+      const bulk = client.bulk({ timeoutMs });
+      const written = track(bulk.put('a', 'x').then(() => bulk.flush()));
+      await timeUntilEnd(written);
+      expect([written.is, asked]).toEqual(['done', [expected]]);
     });
 
     it.each([3_000, 10_000, 30_000])('keeps a lease of %i ms, without a failover', async (ttlMs) => {
@@ -149,9 +178,8 @@ describe.each(transports)('%s', (_name, openTransport) => {
 
   describe('a binding with a cache file', () => {
     async function bind(bytesPerSecond: number, parts: number) {
+      const file = path.join(scratchDirectory(), 'cache.json');
       const stage = await connect(0);
-      const directory = mkdtempSync(path.join(tmpdir(), 'quorate-large-'));
-      const file = path.join(directory, 'cache.json');
       writeFileSync(file, JSON.stringify({ format: 'quorate-binding-1', of: 'prod/app/', documents: [] }));
       const asked = stage.serveSnapshot(parts, () => {
         for (const link of stage.links) link.throttle(bytesPerSecond);
@@ -160,7 +188,6 @@ describe.each(transports)('%s', (_name, openTransport) => {
       onTestFinished(async () => {
         const closing = track(stage.client.close());
         await untilWithin(10_000, 'the client has closed', () => closing.is !== 'pending');
-        rmSync(directory, { recursive: true });
       });
       // Reading the file takes real time.
       await untilWithin(0, 'the binding watches', () => asked.length > 0);
@@ -183,6 +210,47 @@ describe.each(transports)('%s', (_name, openTransport) => {
       expect(binding.origin).toBe('file');
       if (waitMs > startMs) expect(asked).toEqual([0]);
     });
+  });
+
+  it('starts a view of a service from a slow snapshot, not from its cache', async () => {
+    const file = path.join(scratchDirectory(), 'prod%2Fweb.instances.json');
+    const { cluster, client } = await connect(megabit, path.dirname(file));
+    const startView = async (ids: string[], bytes: number) => {
+      const web = { namespace: 'prod', service: 'web', port: 80, weight: 100, status: 1, health: 1 } as const;
+      const instances = ids.map((id) => ({ ...web, id, address: id, metadata: { padding: 'x'.repeat(bytes) } }));
+      cluster
+        .member(0)
+        .onStream(registryService.watch, (_request, stream) => stream.send({ header, snapshot: { instances } }));
+      const view = client.registry.view('prod', 'web');
+      await timeUntilEnd(track(view.ready(patient)));
+      const found = [...view.current.keys()];
+      view.close();
+      const isCached = () => existsSync(file) && readFileSync(file, 'utf8').includes(`"id":"${found[0]}"`);
+      await untilWithin(0, 'the list is cached', isCached);
+      return found;
+    };
+    await startView(['cached'], 0);
+    expect(await startView(['a', 'b'], 2 ** 19)).toEqual(['a', 'b']);
+  });
+
+  it('syncs a directory from a slow snapshot without reporting an outage', async () => {
+    const parent = scratchDirectory();
+    const { connection, serveSnapshot } = await connect(megabit);
+    const asked = serveSnapshot(4);
+    const scope = { namespace: 'prod', prefix: 'app/' };
+    const directory = await SyncDirectory.open(path.join(parent, 'app'), scope, () => {});
+    const events: string[] = [];
+    const report = (event: string) => void events.push(event);
+    const sync = new Sync(connection, { scope, directory, reload: async () => {}, connectMs: startMs, report });
+    onTestFinished(async () => {
+      await sync.close();
+      await directory.unlock();
+    });
+    await sync.start();
+    await pass(20_000);
+    // Writing the files takes real time.
+    await untilWithin(0, 'the sync has reported', () => events.length > 0);
+    expect([events, asked]).toEqual([['synced'], [0]]);
   });
 
   it('leaves a member that freezes during a response as quickly as a silent one', async () => {
