@@ -6,7 +6,7 @@ import { createServer, type IncomingMessage } from 'node:http';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { text } from 'node:stream/consumers';
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import { lineageHeader } from '../../../src/base/lineage.js';
 import { silentLog } from '../../../src/base/log.js';
 import { AgentCredentials } from '../../../src/programs/agent/credentials.js';
@@ -88,9 +88,11 @@ it('joins through a DNS name whose other addresses lead to members without a quo
   });
   const logged: unknown[] = [];
   const record = (fields: object) => logged.push(fields);
-  startSession(connectTo(`members.test:${port}`), undefined, { ...silentLog, info: record, warn: record });
+  const warn = vi.fn(record);
+  startSession(connectTo(`members.test:${port}`), undefined, { ...silentLog, info: record, warn });
   await until('the agent has joined', () => hasJoined && JSON.stringify(logged).includes('"member"'));
   expect(new Set(JSON.stringify(logged).match(/members\.test:[\d#]+/g))).toEqual(new Set([`members.test:${port}`]));
+  expect(warn).toHaveBeenCalledOnce();
 });
 
 it('returns to a load balancer from learned addresses that have never responded', async () => {
