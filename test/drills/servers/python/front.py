@@ -80,7 +80,9 @@ for task in (keep_busy, server.serve_forever):
 signal.signal(signal.SIGTERM, stop_worker)
 with quorate.Client(me) as client:
     client.register()
-    worker.wait()
+    # A request's thread can take the signal, and Python runs the handler only once this thread wakes up.
+    while worker.poll() is None:
+        time.sleep(0.1)
 server.shutdown()
 server.server_close()
 redis.terminate()
