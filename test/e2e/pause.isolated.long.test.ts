@@ -1,4 +1,6 @@
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
+import { configService } from '../../src/wire/proto/gen/quorate.js';
+import { ApiClient } from '../server/api-client.js';
 import { TestCluster } from '../support/cluster.js';
 import { until } from '../support/until.js';
 
@@ -55,10 +57,13 @@ describe('without a quorum', () => {
       await Promise.all(others.map((name) => cluster.kill(name)));
       const client = cluster.client(alone);
       await until('it has noticed', async () => (await client.cluster.status()).leaderId === 0);
-      await expect(client.config.put('test/x', '2', { timeoutMs: 2_500 })).rejects.toMatchObject({
-        reason: 'NO_QUORUM',
-      });
-      await expect(client.config.get('test/x', { timeoutMs: 1_000 })).rejects.toMatchObject({ reason: 'NO_QUORUM' });
+      // The error comes only 100 ms before the deadline, so on a busy host a client's own timer could fire first.
+      const untimed = new ApiClient(Number(cluster.member(alone).client.split(':')[1]));
+      onTestFinished(() => untimed.close());
+      const name = { namespace: 'test', key: 'x' };
+      const write = await untimed.failureWithin(2_500, configService.put, { ...name, value: Buffer.from('2') });
+      const read = await untimed.failureWithin(1_000, configService.get, name);
+      expect([write.reason, read.reason]).toEqual(['NO_QUORUM', 'NO_QUORUM']);
       expect((await client.config.get('test/x', { consistency: 'serializable' }))?.text()).toBe('1');
       for (const name of others) cluster.boot(name);
       await cluster.leader();
