@@ -2,8 +2,7 @@
  * Large responses on a thin link, in virtual time. The members do not pace, as in older releases, so a whole window is
  * queued ahead of every small response.
  */
-import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { z } from 'zod';
@@ -12,6 +11,7 @@ import { defaultTuning } from '../../../src/client/options.js';
 import { QuorateClient } from '../../../src/client/quorate-client.js';
 import { SyncDirectory } from '../../../src/programs/sync/directory.js';
 import { Sync } from '../../../src/programs/sync/sync.js';
+import { removeDirectory, temporaryDirectory } from '../../../src/testing/cleanup.js';
 import { configService, registryService } from '../../../src/wire/proto/gen/quorate.js';
 import { Link } from '../../chaos/link.js';
 import { freezeTime, timeUntil, untilWithin } from '../../support/virtual-time.js';
@@ -38,8 +38,8 @@ const pass = (ms: number) => timeUntil(() => false, ms);
 
 /** Call this before connect(), so that the directory is removed after the client has closed. */
 function scratchDirectory(): string {
-  const directory = mkdtempSync(path.join(tmpdir(), 'quorate-large-'));
-  onTestFinished(() => rmSync(directory, { recursive: true }));
+  const directory = temporaryDirectory('quorate-large-');
+  onTestFinished(() => removeDirectory(directory));
   return directory;
 }
 
