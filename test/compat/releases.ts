@@ -20,6 +20,7 @@ export const releases: readonly Release[] = [
   { version: '0.8.0', commit: '7ada26249436918655b8e1c7440e2278a4b4497b', level: 22 },
   { version: '0.9.0', commit: 'd7f7e10b63f7d46fad09232dfd3c01f392f844a3', level: 23 },
   { version: '0.10.0', commit: 'bc8f42e06b207e4c466120009dff09026bee3b9a', level: 23 },
+  { version: '0.11.0', commit: 'e57feded99cd9d6b290f9d170fe0bed62e1c81a2', level: 23 },
 ];
 
 /** Whether `release` is `version` or a later one. */
