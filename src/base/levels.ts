@@ -278,3 +278,6 @@ export const since = {
 
 /** The highest feature level that this version supports. */
 export const KNOWN_LEVEL = Math.max(...Object.values(since));
+
+/** The level of the last release. No member serves below it, or accepts a peer that does not support it. */
+export const MIN_LEVEL = 23;
