@@ -24,7 +24,7 @@ it('a version number is told apart from similar numbers', () => {
 
 /** The pages about upgrades, the internals, and the generated references, whose fields say since when they work. */
 const mayNameLevels =
-  /^docs\/(?:operations\/upgrade\.md|reference\/(?:upgrade-notes|feature-levels|grpc|client|stored-formats)\.md|internals\/(?!guarantees))/;
+  /^docs\/(?:operations\/upgrade\.md|reference\/(?:upgrade-notes|grpc|client|stored-formats)\.md|internals\/(?!guarantees))/;
 
 /** Searches a page's text without its links' targets and line breaks, either of which can split a phrase. */
 function mentions({ file, text }: Page, phrase: RegExp): string[] {
