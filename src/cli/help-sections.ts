@@ -30,7 +30,7 @@ export const rootSummaries: Readonly<Record<string, Readonly<Record<string, stri
     member: 'run one cluster member in the foreground',
     cluster: 'add, remove, restart and upgrade members',
     doctor: 'diagnose problems with hosts and the cluster',
-    snapshot: 'back up the cluster, or restore a backup',
+    backup: 'back up the cluster, or restore a backup',
     data: "check and repair a member's data directory",
   },
   'Connect other systems': {

@@ -2,7 +2,7 @@
 import type { Command } from 'commander';
 import { pathOf, tree } from './subcommands.js';
 
-/** The names that other tools use for each command. */
+/** The names that other tools, the API or the audit log use for each command. */
 const synonyms: Readonly<Record<string, readonly string[]>> = {
   up: ['start', 'serve', 'server', 'agent', 'dev'],
   ui: ['console', 'dashboard', 'web', 'open'],
@@ -23,9 +23,13 @@ const synonyms: Readonly<Record<string, readonly string[]>> = {
   history: ['log', 'versions'],
   rollback: ['undo', 'revert'],
   release: ['gray', 'grey', 'beta', 'canary', 'rollout'],
-  abort: ['abandon', 'cancel'],
-  advance: ['resume', 'continue'],
-  consumers: ['listeners', 'subscribers'],
+  promote: ['finish'],
+  abort: ['abandon', 'cancel', 'back'],
+  pause: ['hold'],
+  advance: ['resume', 'continue', 'next'],
+  consumers: ['listeners', 'subscribers', 'who'],
+  whoami: ['who'],
+  redact: ['forget'],
   check: ['validate'],
   propose: ['schedule'],
   reject: ['deny', 'decline'],
@@ -45,6 +49,24 @@ const synonyms: Readonly<Record<string, readonly string[]>> = {
 const optionsElsewhere: Readonly<Record<string, { readonly options: RegExp; readonly meant: string }>> = {
   'quorate config put': { options: /^--(?:to|where|manual|by-hand)$/, meant: 'quorate config release' },
   'quorate config release': { options: /^--(?:at|propose|override)$/, meant: 'quorate config propose --to …' },
+};
+
+/** The flags for settings that have another name in the API. */
+const optionSynonyms: Readonly<Record<string, string>> = {
+  '--accept-refusals': '--accept-rejections',
+  '--by-hand': '--manual',
+  '--check-form': '--check-syntax',
+  '--no-check-form': '--no-check-syntax',
+  '--found': '--bootstrap',
+  '--from-now-on': '--skip-existing',
+  '--guard': '--self-preservation',
+  '--guard-at-least': '--self-preservation-min',
+  '--guard-hold': '--self-preservation-hold',
+  '--guard-percent': '--self-preservation-percent',
+  '--guard-window': '--self-preservation-window',
+  '--own': '--overrides',
+  '--refused': '--denied',
+  '--start-within': '--startup-timeout',
 };
 
 /** The names that other tools use for instance metadata. */
@@ -92,8 +114,10 @@ function explanationOf(message: string, { commands, registeredArguments }: Comma
 
 function commandsWithOption(message: string, command: Command): string[] {
   const [, option = ''] = /unknown option '([\w-]+)/.exec(message) ?? [];
-  if (metadataOptions.test(option) && command.options.some(({ long }) => long === '--meta'))
-    return ['"--meta name=value"'];
+  const has = (flag: string) => command.options.some(({ long }) => long === flag);
+  if (metadataOptions.test(option) && has('--meta')) return ['"--meta name=value"'];
+  const synonym = optionSynonyms[option];
+  if (synonym && has(synonym)) return [synonym];
   const elsewhere = optionsElsewhere[pathOf(command)];
   return elsewhere?.options.test(option) ? [`"${elsewhere.meant}"`] : [];
 }

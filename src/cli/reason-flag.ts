@@ -1,11 +1,13 @@
 /** Every command that has `--comment` also accepts `--reason`, which help does not show. */
 import type { Command } from 'commander';
-import { addHiddenAlias } from './renamed-option.js';
 
 export function addReasonFlag(command: Command): void {
   const comment = command.options.find(({ long }) => long === '--comment');
   if (!comment) return;
-  addHiddenAlias(command, comment, '--reason');
+  // The flag inherits the key, parser and conflicts of --comment.
+  const flags = comment.flags.replace('--comment', '--reason');
+  const own = { flags, long: '--reason', attributeName: () => 'comment', hidden: true };
+  command.addOption(Object.assign(Object.create(comment), own));
   // Commander would keep the last value, and silently drop the other text.
   const given = new Map<string, string>();
   for (const name of ['comment', 'reason'])

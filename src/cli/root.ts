@@ -7,10 +7,9 @@ import { hint, type Terminal, withCommandPath } from '../terminal/terminal.js';
 import { formatHelp } from './help.js';
 import { withHints } from './hints.js';
 import { addReasonFlag } from './reason-flag.js';
-import { addOldFlags } from './renamed-option.js';
 import {
   afterOptions,
-  aliasOf,
+  aliases,
   loadSubcommands,
   type Subcommands,
   subcommand,
@@ -84,9 +83,8 @@ export async function rootCommand(
     .hook('preAction', (_root, command) => prepareCall(command, terminal));
   await loadSubcommands(withSubcommands(root, commands), line, terminal);
   for (const command of tree(root)) {
-    const alias = command.parent && aliasOf(command.parent, command.name());
+    const alias = aliases[command.name()];
     if (alias) command.alias(alias);
-    addOldFlags(command);
     addReasonFlag(command);
     command
       .exitOverride((error) => {

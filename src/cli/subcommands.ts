@@ -5,36 +5,15 @@ import type { Terminal } from '../terminal/terminal.js';
 /** A loader for each command, keyed by name. The help keeps this order, unless help-sections.ts groups the commands. */
 export type Subcommands = Readonly<Record<string, () => Promise<(terminal: Terminal) => Command>>>;
 
-/** Short aliases, which apply in every group that has a command of that name. */
-const aliases: Readonly<Record<string, string>> = {
+/** Aliases, which apply in every group that has a command of that name. */
+export const aliases: Readonly<Record<string, string>> = {
   list: 'ls',
   get: 'cat',
   delete: 'rm',
   remove: 'rm',
   deregister: 'rm',
+  backup: 'snapshot',
 };
-
-/** Aliases of one command, by its group and name. Most are the command's old name, which scripts still use. */
-const aliasesInGroup: Readonly<Record<string, string>> = {
-  'quorate snapshot': 'backup',
-  'config promote': 'finish',
-  'config abort': 'back',
-  'config pause': 'hold',
-  'config advance': 'next',
-  'config consumers': 'who',
-  'config redact': 'forget',
-  'service consumers': 'subscribers',
-};
-
-export function aliasOf(group: Command, name: string): string | undefined {
-  return aliasesInGroup[`${group.name()} ${name}`] ?? aliases[name];
-}
-
-/** Returns "config abort" for "config back". The audit log stores the old names. */
-export function currentName(name: string): string {
-  const [group, word] = name.split(' ');
-  return Object.keys(aliasesInGroup).find((key) => key.startsWith(`${group} `) && aliasesInGroup[key] === word) ?? name;
-}
 
 const declared = new WeakMap<Command, Subcommands>();
 
@@ -47,7 +26,7 @@ export function withSubcommands(group: Command, subcommands: Subcommands): Comma
 export async function loadSubcommands(group: Command, words: readonly string[], terminal: Terminal): Promise<void> {
   const all = Object.entries(declared.get(group) ?? {});
   const [first = '', ...rest] = afterOptions(group, words);
-  const named = all.find(([name]) => name === first || aliasOf(group, name) === first);
+  const named = all.find(([name]) => name === first || aliases[name] === first);
   for (const [name, load] of named ? [named] : all) {
     const command = subcommand(group, name) ?? (await load())(terminal);
     if (!command.parent) group.enablePositionalOptions().addCommand(command);

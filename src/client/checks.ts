@@ -60,12 +60,14 @@ export function milliseconds(value: unknown, field: string): number {
   return number(value, field, 'a number of milliseconds', (found) => !Number.isNaN(found));
 }
 
-/** Validates a boolean. For compatibility with 0.1.0, also accepts 0, 1, 'true' and 'false'. */
 export function flag(value: unknown, field: string): boolean {
   if (typeof value === 'boolean') return value;
-  if (value === 'true' || value === 1) return true;
-  if (value === 'false' || value === 0) return false;
   throw invalidArgument(field, 'true or false', value);
+}
+
+/** Rejects an option that is set under its name in the gRPC API, because ignoring it would change the result. */
+export function rejectWireName(options: object | undefined, wireName: string, name: string): void {
+  if (options && Reflect.get(options, wireName)) throw new TypeError(`${wireName} is not an option: use ${name}`);
 }
 
 export function abortSignal(value: AbortSignal | undefined): AbortSignal | undefined {

@@ -77,7 +77,7 @@ export function callCommand(name: string, description: string): Command {
 
 const offline = new WeakSet<Command>();
 
-/** Creates a command that needs no cluster but accepts the connection options, for backward compatibility. */
+/** Creates a command that needs no cluster but accepts the connection options. */
 export function offlineCommand(name: string, description: string): Command {
   const command = callCommand(name, description);
   offline.add(command);

@@ -39,7 +39,7 @@ test('the first invited member bootstraps the cluster, and later members join th
   // The member may have lost its data, so it must not bootstrap a second cluster.
   await invite('n1');
   expect(joinFile('n1').members).toEqual(['10.0.0.2:7101']);
-  await invite('n1', '--found');
+  await invite('n1', '--bootstrap');
   expect(joinFile('n1')).toMatchObject({ members: [], foundsUntil: expect.any(String) });
   await invite('n3', '--members', 'https://10.0.0.9:7101');
   expect(joinFile('n3').members).toEqual(['10.0.0.9:7101']);

@@ -283,7 +283,7 @@ describe('service', () => {
 
   it("shows and changes a service's settings, status and health", async () => {
     await quorate('service register t9s/shop 10.0.0.5:80 --id i1 --ttl 1m --detach');
-    expect(await json('service set t9s/shop --policy least_request --guard off')).toMatchObject({
+    expect(await json('service set t9s/shop --policy least_request --self-preservation off')).toMatchObject({
       policy: 'least_request',
       guard: { off: true, percent: 50 },
       version: 1,

@@ -113,7 +113,7 @@ const firstCommands: Record<string, Runner> = {
   ...inOrder('service wait', 'service weight'),
   'service watch': untilCtrlC,
   export: async (words) => save('everything.jsonl', await runToCompletion(words)),
-  ...inOrder('snapshot save', 'certs ca', 'role add', 'grant', 'user add'),
+  ...inOrder('backup save', 'certs ca', 'role add', 'grant', 'user add'),
   'quota remove': after('quota set prefix /jobs/ --bytes 1MiB'),
   ...inOrder('issuer add', 'webhook add', 'secrets keygen', 'secrets use'),
   'secrets rotate': after('config put prod/db/password --secret x'),
@@ -122,7 +122,7 @@ const firstCommands: Record<string, Runner> = {
     await runToCompletion(words);
   },
   'token create': after('user add ci --role web --no-password'),
-  'snapshot restore': after('init --cluster new --members 1 --settings new/new.yml'),
+  'backup restore': after('init --cluster new --members 1 --settings new/new.yml'),
 };
 
 const lastCommands: Record<string, Runner> = {

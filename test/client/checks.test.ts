@@ -198,13 +198,16 @@ describe('numbers, strings and names', () => {
     });
     await client.config.put('prod/a', 'x', { ifVersion: untyped<number>('5') });
     await client.config.put('prod/a', 'x', { ifVersion: untyped<number>({ low: 5, high: 0, unsigned: false }) });
-    await client.config.listPage('prod', { keysOnly: untyped<boolean>('false') });
+    await client.config.listPage('prod', { keysOnly: false });
     expect(seen).toEqual([5, 5, false]);
     for (const ifVersion of ['5a', '', true, 5.5, Number.NaN])
       await expect(client.config.put('prod/a', 'x', { ifVersion: untyped<number>(ifVersion) })).rejects.toThrow(
         'ifVersion must be an integer',
       );
-    await expect(client.config.listPage('prod', { keysOnly: untyped<boolean>('no') })).rejects.toThrow('keysOnly');
+    for (const keysOnly of ['no', 'true', 'false', 1, 0])
+      await expect(client.config.listPage('prod', { keysOnly: untyped<boolean>(keysOnly) })).rejects.toThrow(
+        'keysOnly',
+      );
     await expect(client.config.get('prod/a', { consistency: untyped('fast') })).rejects.toThrow('consistency');
     expect(seen).toHaveLength(3);
   });

@@ -53,7 +53,7 @@ type Row = [string, Method<object, object, object, object>, (client: QuorateClie
 describe('if the response is lost and the members stay down', () => {
   it.each<Row>([
     ['config.put', configService.put, ({ config }) => config.put('prod/a', 'x')],
-    ['config.forget', configService.forget, ({ config }) => config.forget('prod/a', 1)],
+    ['config.redact', configService.forget, ({ config }) => config.redact('prod/a', 1)],
     ['config.purge', configService.purge, ({ config }) => config.purge('prod')],
     ['secrets.use', secretService.useMasterKey, ({ secrets }) => secrets.use('k')],
     ['registry.register', registryService.register, ({ registry }) => registry.register(instance)],

@@ -98,7 +98,7 @@ describeInBrowser('configuration management in the console', (visit) => {
     await sees(page, 'not promoted');
     await sees(page, 'Roll back to version 1');
 
-    const { id } = await config.release(name, '4', { byHand: true });
+    const { id } = await config.release(name, '4', { manual: true });
     await follow(page, `release ${id}`);
     await confirm(page, 'Promote');
     await sees(page, `Release ${id} was promoted`);

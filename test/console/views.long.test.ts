@@ -67,7 +67,7 @@ describeInBrowser('the views of the console', (visit) => {
     await config.put('shop/limit', '1');
     await registry.register({ namespace: 'shop', service: 'cart', id: 'c1', address: '127.0.0.1', port: 1 });
     await config.view({ namespace: 'shop' }).ready();
-    const { id } = await config.release('shop/limit', '2', { byHand: true });
+    const { id } = await config.release('shop/limit', '2', { manual: true });
     const page = await (await visit(cluster.endpoints)).open('/');
     await page.getByRole('navigation', { name: 'Areas' }).getByRole('link', { name: 'Releases' }).click();
     await sees(page, `${id}: shop/limit`);

@@ -84,7 +84,7 @@ it('the plain text of a secret appears nowhere, even after a master key rotation
   await cluster.leader();
   expect(await quorate('secrets use k2', 4)).toContain(`${leader} did not respond`);
   await quorate(`config rollback ${password} --to 2`);
-  await quorate(`config forget ${password} --version 1`);
+  await quorate(`config redact ${password} --version 1`);
   await quorate('export');
   await quorate(`snapshot save ${file('after.snapshot')}`);
   await Promise.all(cluster.others(leader).map((name) => cluster.kill(name)));

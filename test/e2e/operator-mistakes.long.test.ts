@@ -89,7 +89,7 @@ describe('an operator mistake', { timeout: 120_000 }, () => {
     expect(await startupError(ExitCode.SETTINGS, '--join-file', joins, '--data', 'again')).toMatch(
       /is already running at \S+, and each member needs its own name and join file/,
     );
-    const founds = await invite(follower, '--found');
+    const founds = await invite(follower, '--bootstrap');
     await cluster.kill(follower);
     expect(await startupError(ExitCode.DATA, '--join-file', founds, '--data', 'again')).toMatch(
       /has already bootstrapped its cluster: .* Restore the directory\. If it is lost, run "quorate cluster replace/,

@@ -237,7 +237,7 @@ describe('quorate run', () => {
     [['--service', 's', '--port', '1', '--', '/no/such/program'], 127, 'error: program not found: /no/such/program\n'],
     [['--service', 's', '--port', '1', '--', import.meta.filename], 126, / is not executable\n$/],
     [
-      ['--service', 's', '--port', '1', '--start-within', '300ms', '--', 'sleep', '60'],
+      ['--service', 's', '--port', '1', '--startup-timeout', '300ms', '--', 'sleep', '60'],
       1,
       /^error: the program was not ready after 300ms and was stopped: tcp check on port 1 of 127\.0\.0\.1: connection refused\n$/,
     ],

@@ -36,7 +36,7 @@ Data that is not UTF-8 is base64-encoded in key64 and value64. All lines come fr
 --prefix, only raw keys are exported; with only --documents, only documents.
 
 An export is not a backup. Standard error lists what it omits, such as histories, schemas, the values of
-secrets, keys attached to leases, services, users, webhooks and issuers. "quorate snapshot save" backs up
+secrets, keys attached to leases, services, users, webhooks and issuers. "quorate backup save" backs up
 everything.
 
 Examples:

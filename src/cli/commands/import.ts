@@ -104,7 +104,7 @@ Examples:
   quorate import --from-nacos export.zip --namespace prod --secret '*/datasource*'`,
     )
     .action(async (file: string | undefined, options: ImportOptions, self: Command) => {
-      checkImportFlags(self, terminal);
+      checkImportFlags(self);
       const zip = zipOf(file ?? options.fromConsulExport, options);
       if (zip !== undefined) {
         await checkNotConsulExport(zip);

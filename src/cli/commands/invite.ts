@@ -6,14 +6,13 @@ import { joinFileText } from '../../member/settings/join-file.js';
 import { formatOf, localCommand, printResult } from '../../terminal/call.js';
 import { endpoints, filePath, port } from '../../terminal/parse.js';
 import type { Terminal } from '../../terminal/terminal.js';
-import { RenamedOption } from '../renamed-option.js';
 import { host, nodeName, openIssuer, type ValidityOptions, withDays } from './certs/folder.js';
 
 interface Options extends ValidityOptions {
   readonly clientPort: number;
   readonly peerPort: number;
   readonly members: readonly string[] | undefined;
-  readonly found: boolean | undefined;
+  readonly bootstrap: boolean | undefined;
   readonly stayLearner: boolean | undefined;
   readonly out: string | undefined;
 }
@@ -34,13 +33,7 @@ export function inviteCommand(terminal: Terminal): Command {
       'client addresses of the members to join through (default: the members invited earlier)',
       endpoints,
     )
-    .addOption(
-      new RenamedOption(
-        '--bootstrap',
-        '--found',
-        'bootstrap the cluster with this member; only if no member invited earlier has started',
-      ),
-    )
+    .option('--bootstrap', 'bootstrap the cluster with this member; only if no member invited earlier has started')
     .option(
       '--stay-learner',
       'keep the member a non-voting learner that replicates and serves reads, for example at a remote site',
@@ -66,7 +59,7 @@ Examples:
       const { certifyMember } = await import('../pki/authority.js');
       const client = formatAddress({ host: address, port: options.clientPort });
       const others = folder.invited.filter((member) => member.name !== name).map((member) => member.client);
-      const members = options.found ? [] : (options.members ?? others);
+      const members = options.bootstrap ? [] : (options.members ?? others);
       if (options.stayLearner && members.length === 0)
         command.error(
           'error: a learner cannot bootstrap the cluster: invite a voter first, or specify one with --members',

@@ -31,7 +31,6 @@ import { announceCluster } from '../../terminal/session.js';
 import type { Terminal } from '../../terminal/terminal.js';
 import { addCheckOptions } from '../check-options.js';
 import { addInstanceOptions, type InstanceOptions, instanceData } from '../instance-options.js';
-import { RenamedOption } from '../renamed-option.js';
 import { XdsRelay } from '../xds/relay.js';
 
 interface Options extends InstanceOptions, ConfigurationOptions {
@@ -40,7 +39,7 @@ interface Options extends InstanceOptions, ConfigurationOptions {
   readonly port?: number | 'auto';
   readonly address?: string;
   readonly ttl: number;
-  readonly startWithin?: number;
+  readonly startupTimeout?: number;
   readonly drainWait?: number;
   readonly stopSignal?: NodeJS.Signals;
   readonly stopTimeout: number;
@@ -73,12 +72,10 @@ export function runCommand(terminal: Terminal): Command {
     .addOption(
       durationOption('--ttl <duration>', 'how long the instance stays registered without a heartbeat', 10_000, '10s'),
     )
-    .addOption(
-      new RenamedOption(
-        '--startup-timeout <duration>',
-        '--start-within',
-        'stop the program if it is not ready within this time (default: no limit)',
-      ).argParser(duration),
+    .option(
+      '--startup-timeout <duration>',
+      'stop the program if it is not ready within this time (default: no limit)',
+      duration,
     )
     .option(
       '--drain-wait <duration>',
@@ -192,7 +189,7 @@ async function run(file: string, arguments_: string[], options: Options, self: C
     instance,
     startChecks: startChecks(instance),
     ttlMs: options.ttl,
-    startupTimeoutMs: options.startWithin,
+    startupTimeoutMs: options.startupTimeout,
     drainMs: options.drainWait,
     report,
   };
@@ -208,7 +205,7 @@ async function run(file: string, arguments_: string[], options: Options, self: C
     if (token) credentials = await token.start(credentials, onTrouble);
     const node = instance && { id: `${instance.service}.${instance.namespace}:${instance.id}`, zone: instance.zone };
     xdsVariables = node && (await relay?.start(node, token?.secret));
-    await configuration.load(signals.ended, options.startWithin ?? (instance ? undefined : jobStartupMs));
+    await configuration.load(signals.ended, options.startupTimeout ?? (instance ? undefined : jobStartupMs));
     if (signals.ended.aborted) throw new ProgramExit(shellExitCode(null, signals.terminationSignal ?? null));
     program = new Supervisor(start, signals.ended);
     if (!runOptions) throw new ProgramExit(await runJob(program, signals, configuration));

@@ -10,7 +10,7 @@ interface CommandWords {
   readonly path: string;
   /** Every way to type the command's path: with its name, and with each alias. */
   readonly spellings: readonly string[];
-  /** The subcommands and flags that may follow, including old names. */
+  /** The subcommands and flags that may follow. */
   readonly words: string;
 }
 

@@ -67,7 +67,7 @@ function line(command: string, names: readonly string[], ...options: string[]): 
 }
 
 async function removeLayers({ config }: QuorateClient, name: string): Promise<void> {
-  const document = await config.get(name, { forAll: true });
+  const document = await config.get(name, { stable: true });
   if (!document) throw new CommandError(`${name} no longer exists`);
   const { value, version: ifVersion, contentType } = document;
   await config.put(name, value, { ifVersion, contentType, part: 'whole' });

@@ -9,7 +9,7 @@ import {
   type WatchConfigRequestIn,
   type WatchConfigResponse,
 } from '../../wire/proto/gen/quorate.js';
-import { invalidArgument, list } from '../checks.js';
+import { invalidArgument, list, rejectWireName } from '../checks.js';
 import type { Connection } from '../connection/connection.js';
 import { subscriberPrefix } from '../registry/subscriber-prefix.js';
 import type { ConfigChangesEvent, ConfigEvent } from '../watch/events.js';
@@ -60,19 +60,15 @@ export class ConfigSource implements WatchSource<ConfigEvent> {
    */
   constructor(
     connection: Connection,
-    { namespace, key, keys, prefix, stable, forAll }: ConfigSelection,
+    selection: ConfigSelection,
     use: { isBound: boolean; consumer?: ConsumerIdentity | undefined } = { isBound: false },
   ) {
+    rejectWireName(selection, 'forAll', 'stable');
+    const { namespace, key, keys, prefix, stable } = selection;
     this.isBound = use.isBound;
     this.consumer = use.consumer ?? connection.consumer;
     // Key and prefix are a oneof on the wire. Prefer the key, which is more specific.
-    this.selection = {
-      namespace,
-      key,
-      keys: keysOf(keys),
-      prefix: key === undefined ? prefix : undefined,
-      stable: stable ?? forAll,
-    };
+    this.selection = { namespace, key, keys: keysOf(keys), prefix: key === undefined ? prefix : undefined, stable };
     this.reporter = new Reporter(connection, `${subscriberPrefix()}config`, this.consumer);
     this.follower = new ResumableWatch(connection, {
       method: configService.watch,

@@ -458,11 +458,6 @@ export class ConfigClient {
     return this.connection.unary(procedures.forget, { namespace: ref.namespace, key: ref.key, version }, options);
   }
 
-  /** @deprecated Use `redact`. */
-  forget(name: DocumentName, version: number, options?: CallOptions): Promise<Published> {
-    return this.redact(name, version, options);
-  }
-
   /**
    * Permanently removes the history of a namespace's deleted documents to free their quota. Requires the `admin`
    * permission.

@@ -4,7 +4,7 @@ import { QuorateError } from '../../base/errors.js';
 import { limits } from '../../base/limits.js';
 import { errorMessage } from '../../base/thrown.js';
 import type { ConsumerIn, ConsumerInstance } from '../../wire/proto/gen/quorate.js';
-import { invalidArgument } from '../checks.js';
+import { invalidArgument, rejectWireName } from '../checks.js';
 import type { ConnectOptions, ConsumerOptions } from '../options.js';
 import type { InstanceData } from '../registry/instance.js';
 import type { ConfigDocument } from './document.js';
@@ -18,8 +18,6 @@ const consumerFields = ['name', 'service', 'instance', 'zone', 'version', 'label
 export interface ForAllOption {
   /** Reads the stable version, even if a canary release has selected this client. */
   readonly stable?: boolean | undefined;
-  /** @deprecated Use `stable`. */
-  readonly forAll?: boolean | undefined;
 }
 
 export class ConsumerIdentity {
@@ -48,7 +46,8 @@ export class ConsumerIdentity {
 
   /** Returns the consumer identity for a request, or undefined to read the stable version. */
   message(namespace: string, options: ForAllOption | undefined): ConsumerIn | undefined {
-    if (!this.facts || (options?.stable ?? options?.forAll)) return undefined;
+    rejectWireName(options, 'forAll', 'stable');
+    if (!this.facts || options?.stable) return undefined;
     monitorExceptions();
     this.clientId ??= randomBytes(8).toString('hex');
     return { ...this.facts, clientId: this.clientId, holds: this.holds.of(namespace) };

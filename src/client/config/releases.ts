@@ -5,7 +5,6 @@ import {
   type BeginReleaseResponse,
   type GetReleaseResponse,
   type ListReleasesResponse,
-  type PreviewReleaseResponse,
   type RolloutIn,
   releaseService,
 } from '../../wire/proto/gen/quorate.js';
@@ -20,7 +19,7 @@ import {
   rolloutRequest,
 } from '../../wire/proto/plain-release.js';
 import { invokeMethod } from '../callbacks.js';
-import { invalidArgument, list } from '../checks.js';
+import { invalidArgument, list, rejectWireName } from '../checks.js';
 import type { Connection } from '../connection/connection.js';
 import { readMessage } from '../connection/read.js';
 import type { CallOptions, Input, ReadOptions } from '../options.js';
@@ -33,15 +32,11 @@ export type ReleaseRef = Pick<Release, 'namespace' | 'id'>;
 export type ReleaseMove = (typeof releaseMoves)[number];
 
 /** The steps of a canary release and the rules for moving through them. */
-export interface CanaryOptions extends Input<RolloutOptions> {
+export interface CanaryOptions extends Input<Omit<RolloutOptions, 'byHand' | 'acceptRefusals'>> {
   /** Disables canary analysis, so that the release moves only when you advance, promote or abort it. */
   readonly manual?: boolean | undefined;
   /** How many consumers may reject the new version before the release is rolled back. */
   readonly acceptRejections?: number | undefined;
-  /** @deprecated Use `manual`. */
-  readonly byHand?: boolean | undefined;
-  /** @deprecated Use `acceptRejections`. */
-  readonly acceptRefusals?: number | undefined;
 }
 
 /** Options for `releases.begin` and `releases.preview`. */
@@ -100,7 +95,6 @@ export class ReleaseClient {
    * @throws QuorateError RELEASE_RUNNING, TAKEN_BACK, or any error of `config.publish`
    */
   async begin(changes: readonly PublishChange[], options: BeginReleaseOptions = {}): Promise<BegunRelease> {
-    await this.checkSupport(changes, options);
     const begun = await this.connection.unary(procedures.begin, this.beginRequest(changes, options), options);
     return { ...begun, ended: (waiting) => this.ended(begun, waiting) };
   }
@@ -213,24 +207,9 @@ export class ReleaseClient {
     }
   }
 
-  /** An older member would ignore these options, and release without them. */
-  private async checkSupport(changes: readonly PublishChange[], options: BeginReleaseOptions): Promise<void> {
-    const needsApproval = !(options.manual ?? options.byHand) && options.steps?.some((step) => step?.approval);
-    const needsEvidence = options.conditions?.length || options.bakeMs;
-    if (!needsEvidence && !needsApproval && !options.tolerate?.length) return;
-    const request = { release: this.beginRequest(changes, options), skipChecks: true };
-    const rollout = await this.connection.unary(procedures.rollout, request, options);
-    if (needsEvidence && !rollout?.conditions.length && !rollout?.bakeMs)
-      throw new QuorateError('LEVEL_NOT_KNOWN', 'conditions and bake time need version 0.4.0: upgrade all members');
-    if (needsApproval && !rollout?.steps.some(({ approval }) => approval))
-      throw new QuorateError('LEVEL_NOT_KNOWN', 'approval steps need version 0.5.0: upgrade all members');
-    if (options.tolerate?.length && !rollout?.byHand && !rollout?.tolerate.length)
-      throw new QuorateError('LEVEL_NOT_KNOWN', '"tolerate" needs feature level 20: upgrade all members');
-  }
-
   private beginRequest(changes: readonly PublishChange[], options: BeginReleaseOptions) {
     const request = { ...publishRequest(this.connection, changes, options), rollout: checkedRollout(options) };
-    for (const { forMs } of (options.manual ?? options.byHand) ? [] : (options.steps ?? []))
+    for (const { forMs } of options.manual ? [] : (options.steps ?? []))
       warnAboutZeros(this.connection.ring.log, ["a release step's forMs", forMs, '5 minutes']);
     return request;
   }
@@ -246,8 +225,9 @@ export function checkedRollout(options: CanaryOptions): RolloutIn {
       throw invalidArgument(`steps[${i}]`, `an object with only the fields ${stepFields.join(', ')}`, step);
   list(options.conditions ?? [], 'conditions');
   list(options.tolerate ?? [], 'tolerate');
-  const { manual = options.byHand, acceptRejections = options.acceptRefusals } = options;
-  return rolloutRequest({ ...options, byHand: manual, acceptRefusals: acceptRejections });
+  rejectWireName(options, 'byHand', 'manual');
+  rejectWireName(options, 'acceptRefusals', 'acceptRejections');
+  return rolloutRequest({ ...options, byHand: options.manual, acceptRefusals: options.acceptRejections });
 }
 
 function ignoreTransient(error: unknown): undefined {
@@ -268,7 +248,6 @@ const procedures = {
     }),
   },
   preview: { method: releaseService.preview, convert: plainPreview },
-  rollout: { method: releaseService.preview, convert: ({ rollout }: PreviewReleaseResponse) => rollout },
   move: { method: releaseService.move, convert: releaseOf },
   get: { method: releaseService.get, convert: releaseOf },
   list: { method: releaseService.list, convert: (page: ListReleasesResponse) => page },

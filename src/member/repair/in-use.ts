@@ -26,7 +26,7 @@ export async function readUnused<T>(directory: string, read: () => Promise<T>): 
 
 function inUse(directory: string, process: string): FatalError {
   return new FatalError(
-    `data directory ${directory} is in use by a running member${process}: use "quorate status" to check its health or "quorate snapshot save" to back up its data, or stop it to read its files`,
+    `data directory ${directory} is in use by a running member${process}: use "quorate status" to check its health or "quorate backup save" to back up its data, or stop it to read its files`,
     ExitCode.DATA,
   );
 }

@@ -1,7 +1,6 @@
 /** Validates the flags for each kind of import. Silently ignoring a flag would mislead the operator. */
 import type { Command } from 'commander';
 import { usage } from '../../terminal/exit-codes.js';
-import type { Terminal } from '../../terminal/terminal.js';
 
 const file = 'a file';
 const etcd = '--from-etcd';
@@ -43,13 +42,8 @@ const sourcesByFlag: Readonly<Record<string, readonly string[]>> = {
   '--yes': archives,
 };
 
-/**
- * Version 0.2.0 ignored these flags where they do not apply. Scripts may rely on that, so they only cause a warning.
- */
-const tolerated = /^--(?:author|comment|no-users|etcd-.*)$/;
-
 /** @throws CommandError unless the command line names exactly one source, and only flags that apply to it */
-export function checkImportFlags(command: Command, terminal: Terminal): void {
+export function checkImportFlags(command: Command): void {
   const given = command.options
     .filter((option) => command.getOptionValueSource(option.attributeName()) === 'cli')
     // --secret and --no-secret share one value.
@@ -61,10 +55,7 @@ export function checkImportFlags(command: Command, terminal: Terminal): void {
   if (second !== undefined) throw usage(`import either ${source} or ${second}, not both`);
   for (const flag of given) {
     const allowed = sourcesByFlag[flag];
-    if (!allowed || allowed.includes(source)) continue;
-    const message = `${flag} is only for ${listOf(allowed, 'conjunction')}`;
-    if (!tolerated.test(flag)) throw usage(message);
-    terminal.writeError(`warning: ${message}, and is ignored`);
+    if (allowed && !allowed.includes(source)) throw usage(`${flag} is only for ${listOf(allowed, 'conjunction')}`);
   }
 }
 

@@ -61,11 +61,8 @@ describe('config calls', () => {
     expect(await config.releases[method]({ namespace: 'prod', id: 7 }, { ifStep: 2 })).toMatchObject({ id: 7 });
   });
 
-  test.each([
-    { manual: true, acceptRejections: 2 },
-    { byHand: true, acceptRefusals: 2 },
-    { manual: true, acceptRejections: 2, byHand: false, acceptRefusals: 9 },
-  ])('release accepts the options %j', async (options) => {
+  test('release sends manual and acceptRejections', async () => {
+    const options = { manual: true, acceptRejections: 2 };
     member.onUnary(releaseService.begin, (request, call) => {
       expect(request.rollout).toMatchObject({ byHand: true, acceptRefusals: 2 });
       call.respond({ header, release: { namespace: 'prod', id: 7 } });
@@ -73,18 +70,26 @@ describe('config calls', () => {
     expect(await config.release('prod/db/url', 'x', options)).toMatchObject({ id: 7 });
   });
 
-  test.each(['redact', 'forget'] as const)('%s erases one version', async (method) => {
+  test('rejects the wire names of options, instead of ignoring them', async () => {
+    const release = (options: object) => config.release('prod/db/url', 'x', options);
+    await expect(release({ byHand: true })).rejects.toThrow('byHand is not an option: use manual');
+    await expect(release({ acceptRefusals: 2 })).rejects.toThrow('use acceptRejections');
+    const forAll: object = { forAll: true };
+    await expect(config.get('prod/db/url', forAll)).rejects.toThrow('forAll is not an option: use stable');
+    expect(() => config.watch({ namespace: 'prod', ...forAll })).toThrow('forAll is not an option: use stable');
+  });
+
+  test('redact erases one version', async () => {
     member.onUnary(configService.forget, (request, call) => {
       expect(request).toMatchObject({ namespace: 'prod', key: 'db/url', version: 3 });
       call.respond({ header });
     });
-    expect(await config[method]('prod/db/url', 3)).toMatchObject({ revision: 12 });
+    expect(await config.redact('prod/db/url', 3)).toMatchObject({ revision: 12 });
   });
 
   test.each([
     [{}, 'canary'],
     [{ stable: true }, undefined],
-    [{ forAll: true }, undefined],
   ])('get with %j sends the consumer name %s', async (options, name) => {
     member.onUnary(configService.get, (request, call) => {
       expect(request.consumer?.name).toBe(name);

@@ -100,7 +100,6 @@ export const waits: Readonly<Record<string, Wait>> = {
   'ConfigClient.consumers': fails((q, o) => q.config.consumers('p/k', o)),
   'ConfigClient.history': fails((q, o) => q.config.history('p/k', o)),
   'ConfigClient.redact': fails((q, o) => q.config.redact('p/k', 1, o)),
-  'ConfigClient.forget': fails((q, o) => q.config.forget('p/k', 1, o)),
   'ConfigClient.purge': fails((q, o) => q.config.purge('p', o)),
   'ConfigClient.rollback': fails((q, o) => q.config.rollback('p/k', 1, o)),
   'ConfigClient.undo': fails((q, o) => q.config.undo({ namespace: 'p', key: 'k' }, o)),

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { KNOWN_LEVEL } from '../../../src/base/levels.js';
-import { revivedLines } from '../../../src/cli/commands/snapshot/revived-text.js';
+import { revivedLines } from '../../../src/cli/commands/backup/revived-text.js';
 import { lockRoot, sessionRoot } from '../../../src/core/model/consul-keys.js';
 import { RevivedSurvey } from '../../../src/member/backup/revived.js';
 import { at, bytes, key, leaseId, publish } from '../../core/machine/builders.js';

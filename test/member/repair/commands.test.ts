@@ -44,7 +44,7 @@ test("points from a sole member's corrupt directory to rescue, and from there to
   const saved = await runCli(['data', 'rescue', directory, file]);
   expect(saved.code).toBe(0);
   expect(saved.output).toMatch(/[123] keys/);
-  expect(saved.output).toContain(`quorate snapshot restore ${file}`);
+  expect(saved.output).toContain(`quorate backup restore ${file}`);
   expect((await runCli(['snapshot', 'inspect', file])).code).toBe(0);
 });
 

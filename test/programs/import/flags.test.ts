@@ -10,6 +10,9 @@ it.each([
   [`a.jsonl --from-etcd ${nowhere}`, 'either a file or --from-etcd'],
   ['--from-nacos a.zip --namespace prod --keep-extra', '--keep-extra is only for'],
   ['--from-apollo a.zip --namespace prod', '--namespace is only for --from-nacos'],
+  ['--from-apollo a.zip --etcd-user root', '--etcd-user is only for --from-etcd'],
+  ['--from-apollo a.zip --no-users', '--no-users is only for --from-etcd'],
+  [`--from-etcd ${nowhere} --comment why`, '--comment is only for a file'],
   ['--from-consul-export kv.json --follow', '--follow is only for --from-etcd and --from-consul'],
   [`--from-consul ${nowhere} --no-secret`, '--no-secret is only for'],
   [`--from-consul ${nowhere} --consul-key package.json`, 'needs both --consul-cert and --consul-key'],
@@ -19,12 +22,4 @@ it.each([
   const code = await run(['import', '--endpoints', nowhere, ...line.split(' ').filter(Boolean)], terminal);
   expect(terminal.errors.join('\n')).toContain(message);
   expect(code).toBe(2);
-});
-
-it.each(['--etcd-user root', '--no-users'])('only warns about %s, which release 0.2.0 ignored', async (flag) => {
-  const terminal = new FakeTerminal();
-  await run(['import', '--from-apollo', 'missing.zip', '--endpoints', nowhere, ...flag.split(' ')], terminal);
-  const [warning, error] = terminal.errors;
-  expect(warning).toMatch(/^warning: --[a-z-]+ is only for --from-etcd, and is ignored$/);
-  expect(error).toContain('missing.zip');
 });

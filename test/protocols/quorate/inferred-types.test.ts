@@ -36,7 +36,7 @@ const writers: Record<string, (key: string) => Promise<unknown>> = {
   put: (key) => client.config.put(`ns/${key}`, text),
   publish: (key) => client.config.publish([{ name: `ns/${key}`, put: Buffer.from(text) }]),
   release: async (key) => {
-    const release = await client.config.release(`ns/${key}`, text, { byHand: true });
+    const release = await client.config.release(`ns/${key}`, text, { manual: true });
     await client.config.releases.promote(release);
   },
   bulk,

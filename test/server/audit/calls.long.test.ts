@@ -44,7 +44,7 @@ it("names a release's documents and the reason for a move", async () => {
   const { member, replica, users, as } = await start();
   Object.assign(replica, { level: KNOWN_LEVEL, members: replica.members.slice(0, 1) });
   const { config } = as(users.enable().with('config write prod/*', 'config read prod/*').secret);
-  const release = await config.release('prod/web/limit', '1', { byHand: true });
+  const release = await config.release('prod/web/limit', '1', { manual: true });
   await config.releases.move(release, 'BACK', { comment: 'too slow' });
   expect(await member.entries()).toContainEqual(
     expect.objectContaining({
@@ -235,7 +235,7 @@ it('the CLI merges records by time, reports unreachable members and fails on a f
   });
   members.pop();
   for (const line of ['audit', 'audit verify']) expect((await quorate(line, other.secret)).code).toBe(6);
-  expect((await quorate('audit --refused')).output).toMatch(/user2 \(password\).*PERMISSION_DENIED/);
+  expect((await quorate('audit --denied')).output).toMatch(/user2 \(password\).*PERMISSION_DENIED/);
   expect((await quorate('audit --since yesterday')).code).toBe(2);
   expect((await quorate('audit verify')).code).toBe(0);
   rmSync(two.member.directory, { recursive: true });

@@ -73,7 +73,7 @@ async function fleet(level?: number) {
 it('caps a count when the consumers scale out', async () => {
   const { config, startNamed, canaries, judgeTimes } = await fleet();
   await startNamed(names(2));
-  const release = await config.release(name, '2', { steps: [{ count: 1 }, { count: 3 }], byHand: true });
+  const release = await config.release(name, '2', { steps: [{ count: 1 }, { count: 3 }], manual: true });
   const first = await canaries();
   await startNamed(names(38, 2));
   await judgeTimes(2);
@@ -147,7 +147,7 @@ it('warns in a dry run if no consumer matches', async () => {
 it('withdraws the release from a replaced canary that is still running', async () => {
   const { config, replica, startNamed, canaries } = await fleet();
   const all = await startNamed(names(2));
-  const { namespace, id } = await config.release(name, '2', { steps: [{ count: 1 }, { count: 1 }], byHand: true });
+  const { namespace, id } = await config.release(name, '2', { steps: [{ count: 1 }, { count: 1 }], manual: true });
   await canaries();
   const values = () => all.map(({ bound }) => bound.current);
   const swapped = values().reverse();
@@ -284,9 +284,9 @@ it('previews the consumers that each step will reach', async () => {
   const firstCanaries = new Set<string | undefined>();
   for (const put of ['2', '3', '4']) {
     const { revision } = replica.machine;
-    const preview = await config.releases.preview([{ name, put }], { steps, byHand: true });
+    const preview = await config.releases.preview([{ name, put }], { steps, manual: true });
     expect(replica.machine.revision).toBe(revision);
-    const release = await config.release(name, put, { steps, byHand: true });
+    const release = await config.release(name, put, { steps, manual: true });
     const expected: string[] = [];
     for (const [i, { consumers, chosen }] of preview.steps.entries()) {
       if (i > 0) await config.releases.move(release, 'NEXT');
@@ -339,13 +339,13 @@ it('lists the candidates of a release with their labels, and selects them by nam
     await expect(list(keys)).rejects.toMatchObject({ reason: 'INVALID_FIELD' });
 
   await poll('consumer=poller&leaving=true');
-  await config.release(name, '2', { steps: [{ expressions: ['@name in (job, prod/api/1)'] }], byHand: true });
+  await config.release(name, '2', { steps: [{ expressions: ['@name in (job, prod/api/1)'] }], manual: true });
   expect([...new Set(await canaries())]).toEqual(['job', 'prod/api/1']);
 });
 
 it('rejects @name until all members know it', async () => {
   const { config, replica } = await fleet(since.releaseTargets - 1);
-  const release = (step: object) => config.release(name, '2', { steps: [step], byHand: true });
+  const release = (step: object) => config.release(name, '2', { steps: [step], manual: true });
   for (const step of [{ expressions: ['@name != a'] }, { by: '@name' }])
     await expect(release(step)).rejects.toMatchObject({ reason: 'LEVEL_NOT_KNOWN' });
   await release({ expressions: ['name=@name'] });

@@ -84,7 +84,7 @@ describe('a consumer', () => {
     const id = release({ '0': '2', a: null, aa: '2', z: '2' });
     const { config } = client(chosen);
     expect(await config.get('prod/a')).toBeUndefined();
-    expect(await config.get('prod/a', { forAll: true })).toMatchObject({ version: 1, release: 0 });
+    expect(await config.get('prod/a', { stable: true })).toMatchObject({ version: 1, release: 0 });
     expect(await config.get('prod/z')).toMatchObject({ release: id, since: id });
     for (const pageSize of [1, 2, 100]) {
       const keys: string[] = [];
@@ -219,9 +219,9 @@ describe('the CLI', () => {
       output: 'prod/a: version 2\n0 of 1 consumer up to date, 1 rejected\n',
       errors: 'error: the change was published, but e1 rejected it (no number)',
     });
-    expect((await quorate('config who prod/a')).output).toMatch(/e1 +n\d +1 +rejected: no number/);
+    expect((await quorate('config consumers prod/a')).output).toMatch(/e1 +n\d +1 +rejected: no number/);
     expect((await quorate('config rollback prod/a --to 1 --wait 1m')).code).toBe(0);
-    expect((await quorate('config who other/misspelt')).code).toBe(3);
+    expect((await quorate('config consumers other/misspelt')).code).toBe(3);
   });
 
   it('reads as a consumer only in commands that read on behalf of a program', async () => {

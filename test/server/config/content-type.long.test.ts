@@ -17,7 +17,7 @@ const flag = (type?: string) => (type === undefined ? '' : `--content-type '${ty
 const writers: Record<string, (contentType?: string) => Promise<unknown>> = {
   'config put': (type) => quorate(`config put prod/a 2 ${flag(type)}`),
   'config put --until': (type) => quorate(`config put prod/a 2 --until +1h ${flag(type)}`),
-  'config release': (type) => quorate(`config release prod/a 2 --by-hand ${flag(type)}`),
+  'config release': (type) => quorate(`config release prod/a 2 --manual ${flag(type)}`),
   put: (contentType) => client().config.put('prod/a', '2', { contentType }),
   publish: (type) => client().config.publish(change(type)),
   'releases.begin': (type) => client().config.releases.begin(change(type)),

@@ -103,7 +103,7 @@ describe('a layered document', () => {
   it('is edited as its own values, and keeps its merged value when its layers are removed', async () => {
     save('editor.sh', 'sed -i s/1/7/ "$1"');
     await quorate('config edit prod/app --comment c', { environment: { EDITOR: 'sh editor.sh' } });
-    expect((await quorate('config get prod/app --own')).output).toBe('{"own":7}');
+    expect((await quorate('config get prod/app --overrides')).output).toBe('{"own":7}');
     expect((await quorate('config history prod/app')).output).toContain('prod/mid@1, prod/side@1');
     await quorate('config layers prod/app --none');
     await config.delete('prod/side');

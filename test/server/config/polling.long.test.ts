@@ -51,7 +51,7 @@ it.each([undefined, since.canaryAccuracy - 1])(
     const { config, all, blocked, sync } = await fleet(level);
     const polls = all.map((each) => each.poll(wait).then(() => each));
     await blocked(3);
-    const aborted = await config.release(name, '2', { steps: [{ count: 1 }], byHand: true });
+    const aborted = await config.release(name, '2', { steps: [{ count: 1 }], manual: true });
     const canary = await Promise.race(polls);
     expect([aborted.chosen, aborted.of, canary.value, canary.tag]).toEqual([1, 3, '2', '"2"']);
 
@@ -60,7 +60,7 @@ it.each([undefined, since.canaryAccuracy - 1])(
     await config.releases.move(aborted, 'BACK');
     expect([await back, canary.value, canary.tag]).toEqual([200, '1', '"1"']);
 
-    await config.releases.move(await config.release(name, '3', { steps: [{ count: 1 }], byHand: true }), 'FINISH');
+    await config.releases.move(await config.release(name, '3', { steps: [{ count: 1 }], manual: true }), 'FINISH');
     await Promise.all(polls);
     expect(all.filter((each) => each !== canary).map(({ value }) => value)).toEqual(['3', '3']);
     expect(await sync()).toEqual(['3', '3', '3']);
@@ -71,7 +71,7 @@ it('selects by the attributes of a JSON identity, and serves the stable version 
   const { config, endpoint, sync } = await fleet();
   const beta = new HttpConsumer(endpoint, name, { service: 'prod/web', instance: 'w1', labels: { tier: 'beta' } });
   await beta.sync();
-  await config.release(name, '2', { steps: [{ percent: 100, expressions: ['tier=beta'] }], byHand: true });
+  await config.release(name, '2', { steps: [{ percent: 100, expressions: ['tier=beta'] }], manual: true });
   const plain = await fetch(`http://${endpoint}/api/v1/config/${name}`);
   expect([await beta.sync(), await plain.text(), ...(await sync())]).toEqual(['2', '1', '1', '1', '1']);
   expect((await config.consumers(name)).consumers[0]).toMatchObject({ name: 'prod/web/w1', version: 2, current: true });

@@ -91,8 +91,8 @@ describe('a temporary change of a layer', () => {
   });
 
   it.each([
-    ['finish', 2],
-    ['back', 1],
+    ['promote', 2],
+    ['abort', 1],
   ])('raises an alarm while a dependent is in a release, and is undone after "%s"', async (verb, b) => {
     await config.release(app, { b: 2 }, { part: 'own', steps: [{ count: 1 }] });
     await twoHoursPass();

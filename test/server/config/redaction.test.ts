@@ -62,6 +62,6 @@ it("a release's analysis result stops quoting a version once it is redacted", as
   replica.apply({ kind: 'releaseJudge', ...seen, evidence: evidence({ refused: 1 }) });
   const finding = async () => (await config.releases.get(release)).why;
   expect(await finding()).toContain('too small');
-  await config.forget('prod/a', 2);
+  await config.redact('prod/a', 2);
   expect(await finding()).not.toContain('too small');
 });

@@ -145,7 +145,7 @@ it('a release waits for an operator when 70% of the service fails for an unrelat
 
 it('a release selects another consumer when its only canary has left', async () => {
   const { config, having, judge } = await fleet(3);
-  const release = await config.release(name, { limit: 2 }, { byHand: true });
+  const release = await config.release(name, { limit: 2 }, { manual: true });
   await (await having(1))[0]?.client.close();
   await until('the limit is raised', () =>
     judge().then(async () => (await config.releases.get(release)).why === 'the step has selected new canaries'),
@@ -163,7 +163,7 @@ it('rejects invalid steps with an explanation', async () => {
       { steps: [{ forMs: 20_000 }] },
       'steps[0] lasts 20 s, too short for a health check of prod/web to fail; use at least 47 s',
     ],
-    [{ steps: [{ forMs: 60_000 }], byHand: true }, 'disabled for a manual release'],
+    [{ steps: [{ forMs: 60_000 }], manual: true }, 'disabled for a manual release'],
     [{ steps: [{ services: ['web'] }] }, 'must have the form namespace/service'],
     [{ steps: [{ expressions: ['a b'] }] }, 'steps[0].who.expressions "a b" must be'],
     [{ steps: Array(11).fill({}) }, 'steps has 11 entries, but the limit is 10'],

@@ -160,7 +160,7 @@ it('a release of a secret with a schema stays encrypted through proposal, amendm
   expect([(await seenBy(bob))?.withheld, (await seenBy(root))?.json()]).toEqual([true, put]);
   expect((await root.command(`config proposal ${id}`)).output).toContain('(secret)');
   expect((await bob.command(`config approve ${id}`)).output).toContain('started release');
-  await ann.command(`config finish ${password}`);
+  await ann.command(`config promote ${password}`);
   expect((await root.config.get(password))?.json()).toEqual(put);
   const logged = root.replica.submitted.flatMap((command) => (command.kind === 'propose' ? command.changes : []));
   expect(logged.map(({ content }) => content !== 'delete' && looksEncrypted(content.value))).toEqual([

@@ -82,7 +82,7 @@ describe('a scheduled change', () => {
       1,
       `prod/limit is in release ${release?.id}`,
     ]);
-    await quorate(`config finish ${name}`);
+    await quorate(`config promote ${name}`);
     expect(await json()).toBe(9);
   });
 

@@ -189,12 +189,12 @@ describe('master keys', () => {
 it('a redacted version loses its value and hash, without notifying watches', async () => {
   const { config, command } = await startMember();
   const { revision } = await config.put(password, 'oops', { comment: 'first' });
-  await expect(config.forget(password, 1)).rejects.toMatchObject({ reason: 'VERSION_IN_FORCE' });
-  await expect(config.forget(password, 9)).rejects.toMatchObject({ reason: 'VERSION_NOT_FOUND' });
+  await expect(config.redact(password, 1)).rejects.toMatchObject({ reason: 'VERSION_IN_FORCE' });
+  await expect(config.redact(password, 9)).rejects.toMatchObject({ reason: 'VERSION_NOT_FOUND' });
   await config.put(password, 'new', secret);
   const view = config.view({ namespace: 'prod' });
   await view.ready();
-  expect(await config.forget(password, 1)).toEqual(await config.forget(password, 1));
+  expect(await config.redact(password, 1)).toEqual(await config.redact(password, 1));
   expect(await config.history(password)).toMatchObject([
     { version: 2 },
     { version: 1, forgotten: true, value: Buffer.alloc(0), sha256: '', revision, comment: 'first' },

@@ -6,7 +6,7 @@ import { password, secret } from '../secrets/fixture.js';
 import { startMember, valuesOf } from './fixture.js';
 
 const prod = { namespace: 'prod' };
-const manual = { byHand: true, steps: [{ count: 1 }] };
+const manual = { manual: true, steps: [{ count: 1 }] };
 
 it.each([1, 2, 3])('returns a namespace to any earlier time in one revision (seed %i)', async (seed) => {
   const { config, replica, moment } = await startMember();
@@ -108,7 +108,7 @@ it('changes nothing if a step is blocked, unless the undo may be partial', async
   for (const key of keys) await config.put(`prod/${key}`, '2');
   await Promise.all(Array.from({ length: limits.keptVersions }, () => config.put('prod/pruned', '2')));
   await config.put('shared/base.json', { base: 2 });
-  await config.forget('prod/redacted', 1);
+  await config.redact('prod/redacted', 1);
   await config.schemas.put('prod/schema.json', '{"const": 2}');
 
   const { revision } = replica.machine;

@@ -6,7 +6,7 @@ import { startMember, valuesOf } from './fixture.js';
 
 const web = { namespace: 'prod', service: 'web' };
 const instance = { ...web, id: 'w1' };
-const manual = { byHand: true, steps: [{ count: 1 }] };
+const manual = { manual: true, steps: [{ count: 1 }] };
 
 async function start() {
   const member = await startMember();

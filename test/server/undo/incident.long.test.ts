@@ -7,7 +7,7 @@ import { limits } from '../../../src/base/limits.js';
 import { save } from '../../cli/workplace.js';
 import { startMember, valuesOf } from './fixture.js';
 
-const manual = { byHand: true, steps: [{ count: 1 }] };
+const manual = { manual: true, steps: [{ count: 1 }] };
 
 async function start() {
   const member = await startMember();

@@ -6,10 +6,17 @@ import { type Cell, counted, escapeControls, table, time } from '../../../termin
 import { pointInTime, positive } from '../../../terminal/parse.js';
 import type { Terminal } from '../../../terminal/terminal.js';
 import { authName, checkTokenName } from '../../auth/names.js';
-import { RenamedOption } from '../../renamed-option.js';
-import { currentName } from '../../subcommands.js';
 import { failIfUnreachable, queryAllMembers } from './all-members.js';
 import { verifyCommand } from './verify.js';
+
+/** The commands for the actions that the audit log stores under another name. */
+const commandNames = new Map([
+  ['config finish', 'config promote'],
+  ['config back', 'config abort'],
+  ['config hold', 'config pause'],
+  ['config next', 'config advance'],
+  ['config forget', 'config redact'],
+]);
 
 export function auditCommands(terminal: Terminal): Command {
   return callCommand('audit', 'search the audit log of all members for changes and denied requests')
@@ -21,7 +28,7 @@ export function auditCommands(terminal: Terminal): Command {
       'show entries since a duration ago, such as 2d, or since a time, such as 2026-03-01T09:30Z',
       pointInTime,
     )
-    .addOption(new RenamedOption('--denied', '--refused', 'show only denied requests'))
+    .option('--denied', 'show only denied requests')
     .option('--logins', 'include successful logins')
     .option('--limit <count>', 'maximum number of entries; the newest are shown', positive, 100)
     .addCommand(verifyCommand(terminal))
@@ -36,11 +43,11 @@ Examples:
   quorate audit --who ci --token-name deploy
   quorate audit --denied --limit 20`,
     )
-    .action(async (options: AuditQuery & { limit: number }, command: Command) => {
-      const { who, what, tokenName, since, refused, logins, limit } = options;
+    .action(async (options: AuditQuery & { denied?: boolean; limit: number }, command: Command) => {
+      const { who, what, tokenName, since, denied, logins, limit } = options;
       checkTokenName(tokenName ?? '');
       const settings = callSettings(command, terminal);
-      const query = { who, what, tokenName, since, refused, logins, limit: limit + 1 };
+      const query = { who, what, tokenName, since, refused: denied, logins, limit: limit + 1 };
       const { responses, unreachable } = await queryAllMembers(settings, terminal, (client, at) =>
         client.audit.list(at, query),
       );
@@ -75,7 +82,7 @@ function rowOf(entry: AuditEntry): Cell[] {
   const how = [credential, entry.sub, entry.workload].filter(Boolean).join(', ');
   const who = user === undefined ? `(${via})` : `${visibleName(user)} (${how})`;
   const note = detail ?? (name === undefined && call);
-  const what = [currentName(action), name, note && `(${note})`].filter(Boolean).join(' ');
+  const what = [commandNames.get(action) ?? action, name, note && `(${note})`].filter(Boolean).join(' ');
   return [
     time(entry.time.getTime()),
     member,

@@ -8,15 +8,16 @@ import { type DocumentName, documentName, positive } from '../../../terminal/par
 import { withClient } from '../../../terminal/session.js';
 import type { Terminal } from '../../../terminal/terminal.js';
 import { notFound } from '../../not-found.js';
-import { RenamedOption } from '../../renamed-option.js';
 import { type SourceFlags, showSource } from './layering.js';
 
 export function getCommand(terminal: Terminal): Command {
   return callCommand('get', 'print the value of a document, byte for byte')
     .addArgument(new Argument('<document>', 'document name (namespace/key)').argParser(documentName))
     .option('--version <n>', 'print this version instead of the current one', positive)
-    .addOption(new RenamedOption('--overrides', '--own', "print only a layered document's own values"))
-    .addOption(new Option('--origins', 'show which layer each value of a layered document comes from').conflicts('own'))
+    .option('--overrides', "print only a layered document's own values")
+    .addOption(
+      new Option('--origins', 'show which layer each value of a layered document comes from').conflicts('overrides'),
+    )
     .addOption(consumerOption())
     .addHelpText(
       'after',
@@ -32,7 +33,7 @@ Examples:
         const document = await client.config.get(name, options);
         if (!document) throw notFound(name, options.version);
         checkHasValue(document);
-        if (options.own || options.origins) return showSource(document, options, session, terminal);
+        if (options.overrides || options.origins) return showSource(document, options, session, terminal);
         if (format) return printResult(revealedJson(document), String);
         writeContent(terminal, document.value);
         // In a terminal, end with a newline so that the shell prompt starts on its own line. Pipes get the exact bytes.

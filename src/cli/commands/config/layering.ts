@@ -52,7 +52,7 @@ export async function checkForMergeWarnings(changes: readonly PublishChange[], s
 }
 
 export interface SourceFlags {
-  readonly own?: boolean;
+  readonly overrides?: boolean;
   readonly origins?: boolean;
 }
 

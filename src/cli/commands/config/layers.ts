@@ -69,7 +69,7 @@ async function set(
   session: Session,
 ): Promise<void> {
   const { config } = session.client;
-  const before = await config.get(name, { forAll: true });
+  const before = await config.get(name, { stable: true });
   if (!before && layers.length === 0) throw notFound(name, undefined);
   if (before) checkHasValue(before);
   const value = (options.none ? before?.value : await editableContent(before, session)) ?? '';

@@ -6,23 +6,19 @@ import { table } from '../../../terminal/output/table.js';
 import { count, namespaceName } from '../../../terminal/parse.js';
 import { withClient } from '../../../terminal/session.js';
 import type { Terminal } from '../../../terminal/terminal.js';
-import { RenamedOption } from '../../renamed-option.js';
 import { mergeOption } from './layering.js';
 import { type RemovalOptions, removeNamespace } from './remove-namespace.js';
 
-type Options = Partial<NamespaceSettings> & RemovalOptions & { readonly remove?: boolean };
+interface Options extends Partial<Omit<NamespaceSettings, 'checkForm'>>, RemovalOptions {
+  readonly checkSyntax?: boolean;
+  readonly remove?: boolean;
+}
 
 export function namespaceCommand(terminal: Terminal): Command {
   return callCommand('namespace', 'show or change the settings of a namespace, or remove it')
     .argument('<namespace>', 'name of the namespace, such as prod', namespaceName)
-    .addOption(
-      new RenamedOption(
-        '--check-syntax',
-        '--check-form',
-        'reject malformed JSON, YAML and TOML, even if no schema applies',
-      ),
-    )
-    .addOption(new RenamedOption('--no-check-syntax', '--no-check-form', 'accept any value if no schema applies'))
+    .option('--check-syntax', 'reject malformed JSON, YAML and TOML, even if no schema applies')
+    .option('--no-check-syntax', 'accept any value if no schema applies')
     .option(
       '--approvals <n>',
       'number of approvals from other people that each change requires; 0 disables review',
@@ -31,7 +27,7 @@ export function namespaceCommand(terminal: Terminal): Command {
     .addOption(mergeOption('default merge rules for documents that become layered from now on'))
     .addOption(
       new Option('--remove', 'permanently remove the namespace and everything in it').conflicts([
-        'checkForm',
+        'checkSyntax',
         'approvals',
         'merge',
       ]),
@@ -59,8 +55,9 @@ Examples:
         return withClient(self, terminal, (session) => removeNamespace(session, terminal, namespace, { dryRun, yes }));
       if (dryRun || yes) throw new CommandError('--dry-run and --yes apply only to --remove', CommandExit.USAGE);
       return withClient(self, terminal, async ({ client: { config }, printResult }) => {
+        const { checkSyntax, ...changes } = options;
         const settings = await (hasOwnOptions(options)
-          ? config.putNamespace(namespace, options)
+          ? config.putNamespace(namespace, { ...changes, checkForm: checkSyntax })
           : config.namespace(namespace));
         printResult({ namespace, ...settings }, () =>
           table(

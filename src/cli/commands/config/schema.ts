@@ -1,14 +1,12 @@
 import { type Command, InvalidArgumentError } from 'commander';
 import { QuorateError } from '../../../base/errors.js';
 import { decodeTextFile } from '../../../base/system/text-file.js';
-import type { PutSchemaOptions } from '../../../client/index.js';
 import { callCommand } from '../../../terminal/call.js';
 import { CommandError, CommandExit } from '../../../terminal/exit-codes.js';
 import { table } from '../../../terminal/output/table.js';
 import { type DocumentName, documentPrefix, filePath } from '../../../terminal/parse.js';
 import { withClient } from '../../../terminal/session.js';
 import { hint, type Terminal } from '../../../terminal/terminal.js';
-import { RenamedOption } from '../../renamed-option.js';
 import { withSubcommands } from '../../subcommands.js';
 import { inAllNamespaces } from './all-namespaces.js';
 import { bytesOf } from './content-options.js';
@@ -37,7 +35,7 @@ function putCommand(terminal: Terminal): Command {
   return callCommand('put', 'set the schema for a document or a prefix')
     .argument('<name>', nameHelp, schemaName)
     .argument('<file>', 'JSON Schema file (2020-12 or draft-07), or - for standard input', filePath)
-    .addOption(new RenamedOption('--skip-existing', '--from-now-on', 'do not validate existing documents'))
+    .option('--skip-existing', 'do not validate existing documents')
     .option('--dry-run', 'validate without setting the schema')
     .addHelpText(
       'after',
@@ -48,21 +46,28 @@ Examples:
   quorate config schema put 'prod/web/*' web.schema.json
   quorate config schema put prod/app.json app.schema.json --dry-run`,
     )
-    .action(async (name: string, file: string, { fromNowOn, dryRun }: PutSchemaOptions, self: Command) => {
-      const { text, problem } = decodeTextFile(
-        await (file === '-' ? terminal.readInput() : bytesOf(undefined, file, terminal)),
-      );
-      if (problem) throw new CommandError(`${file} ${problem}`, CommandExit.USAGE);
-      await withClient(self, terminal, async ({ client, printResult }) => {
-        const { revision } = await client.config.schemas.put(name, text, { fromNowOn, dryRun });
-        printResult({ name, revision, applied: !dryRun }, () => `schema ${name} ${dryRun ? 'would be' : 'is'} set`);
-        if (!/\*$|\.\w+$/.test(name))
-          hint(
-            terminal,
-            `this schema applies only to the document with exactly this name; use '${name}/*' for the documents under it`,
-          );
-      });
-    });
+    .action(
+      async (
+        name: string,
+        file: string,
+        { skipExisting, dryRun }: { skipExisting?: boolean; dryRun?: boolean },
+        self: Command,
+      ) => {
+        const { text, problem } = decodeTextFile(
+          await (file === '-' ? terminal.readInput() : bytesOf(undefined, file, terminal)),
+        );
+        if (problem) throw new CommandError(`${file} ${problem}`, CommandExit.USAGE);
+        await withClient(self, terminal, async ({ client, printResult }) => {
+          const { revision } = await client.config.schemas.put(name, text, { fromNowOn: skipExisting, dryRun });
+          printResult({ name, revision, applied: !dryRun }, () => `schema ${name} ${dryRun ? 'would be' : 'is'} set`);
+          if (!/\*$|\.\w+$/.test(name))
+            hint(
+              terminal,
+              `this schema applies only to the document with exactly this name; use '${name}/*' for the documents under it`,
+            );
+        });
+      },
+    );
 }
 
 function getCommand(terminal: Terminal): Command {

@@ -9,7 +9,7 @@ import { CommandError, CommandExit } from '../../../terminal/exit-codes.js';
 import { counted, size } from '../../../terminal/output/table.js';
 import { filePath } from '../../../terminal/parse.js';
 import type { Terminal } from '../../../terminal/terminal.js';
-import { summaryJson, warnOfSurplus } from '../snapshot/summary.js';
+import { summaryJson, warnOfSurplus } from '../backup/summary.js';
 
 export function rescueCommand(terminal: Terminal): Command {
   return localCommand('rescue', 'salvage the readable data of a corrupt data directory into a snapshot file')
@@ -29,7 +29,7 @@ are compacted, so that no client mistakes the rescued state for the state it kne
 
 Examples:
   quorate data rescue data/n1 rescued.snapshot
-  quorate snapshot restore rescued.snapshot --settings new.yml`,
+  quorate backup restore rescued.snapshot --settings new.yml`,
     )
     .action(async (directory: string, file: string, _options: object, command: Command) => {
       if (!path.relative(directory, file).startsWith('..'))
@@ -69,7 +69,7 @@ function rescuedText(file: string, rescued: Rescued): string {
     `${file}: revision ${state.revision}, ${counted(keys, 'key')}, ${counted(leases, 'lease')}, ${size(bytes)}, verified`,
     ...(isComplete ? ['all data in the directory was recovered'] : lossLines(rescued)),
     'next: stop all members, move the old data directories away, and run',
-    `  quorate snapshot restore ${shellWord(file)}`,
+    `  quorate backup restore ${shellWord(file)}`,
   ].join('\n');
 }
 

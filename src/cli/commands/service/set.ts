@@ -17,17 +17,16 @@ import { withClient } from '../../../terminal/session.js';
 import type { Terminal } from '../../../terminal/terminal.js';
 import { addCheckOptions, type CheckOptions, checksOf, withOptions } from '../../check-options.js';
 import { overrideOption } from '../../override-option.js';
-import { RenamedOption } from '../../renamed-option.js';
 import { addRoutingOptions, changedRouting, type RoutingOptions } from './routing.js';
 import { serviceText } from './status.js';
 
 interface Options extends CheckOptions, RoutingOptions {
   readonly policy?: BalancingPolicy;
-  readonly guard?: 'on' | 'off';
-  readonly guardPercent?: number;
-  readonly guardAtLeast?: number;
-  readonly guardWindow?: number;
-  readonly guardHold?: number;
+  readonly selfPreservation?: 'on' | 'off';
+  readonly selfPreservationPercent?: number;
+  readonly selfPreservationMin?: number;
+  readonly selfPreservationWindow?: number;
+  readonly selfPreservationHold?: number;
   readonly minDrainTime?: number;
   readonly minUsable?: number;
   readonly removeChecks?: boolean;
@@ -37,8 +36,8 @@ interface Options extends CheckOptions, RoutingOptions {
 }
 
 export function setCommand(terminal: Terminal): Command {
-  const preservation = (flags: string, oldFlag: string, description: string) =>
-    new RenamedOption(flags, oldFlag, description).helpGroup('Self-preservation:');
+  const preservation = (flags: string, description: string) =>
+    new Option(flags, description).helpGroup('Self-preservation:');
   const command = callCommand(
     'set',
     "configure a service's load balancing, routing, health checks and self-preservation",
@@ -64,37 +63,30 @@ export function setCommand(terminal: Terminal): Command {
     .addOption(
       preservation(
         '--self-preservation <on|off>',
-        '--guard',
         'keep instances listed as SUSPECT when many disappear at once',
       ).choices(['on', 'off']),
     )
     .addOption(
       preservation(
         '--self-preservation-percent <n>',
-        '--guard-percent',
         'trigger when more than this percentage of the instances disappear',
       ).argParser(positive),
     )
     .addOption(
-      preservation(
-        '--self-preservation-min <n>',
-        '--guard-at-least',
-        'trigger only if at least this many instances disappear',
-      ).argParser(positive),
+      preservation('--self-preservation-min <n>', 'trigger only if at least this many instances disappear').argParser(
+        positive,
+      ),
     )
     .addOption(
       preservation(
         '--self-preservation-window <duration>',
-        '--guard-window',
         'time window in which lost instances are counted',
       ).argParser(duration),
     )
     .addOption(
-      preservation(
-        '--self-preservation-hold <duration>',
-        '--guard-hold',
-        'maximum time that lost instances stay listed',
-      ).argParser(duration),
+      preservation('--self-preservation-hold <duration>', 'maximum time that lost instances stay listed').argParser(
+        duration,
+      ),
     );
   return addCheckOptions(addRoutingOptions(command), 'default health check for instances that define none')
     .addOption(
@@ -140,8 +132,6 @@ Examples:
           override,
         });
         const after = await client.registry.getService(name.namespace, name.service);
-        if (options.minUsable && !after.minUsable)
-          throw new CommandError('the member is too old for --min-usable, and ignored it: upgrade the cluster first');
         printResult(after, () => serviceText(after));
         if (before.version === 0 && !Object.values(before.statuses).some(Boolean)) {
           terminal.writeError(
@@ -153,7 +143,7 @@ Examples:
           policy: after.policy,
           hasChecks: options.check !== undefined,
           minUsable: options.minUsable,
-          selfPreservationMin: after.guard.off ? undefined : options.guardAtLeast,
+          selfPreservationMin: after.guard.off ? undefined : options.selfPreservationMin,
         });
         for (const warning of warnings) terminal.writeError(`warning: ${warning}`);
       }),
@@ -163,18 +153,18 @@ Examples:
 function changed(before: ServiceInfo, options: Options): ServiceSettings {
   const {
     policy: chosen = before.policy as BalancingPolicy,
-    guardPercent,
-    guardAtLeast,
-    guardWindow,
-    guardHold,
+    selfPreservationPercent: percent,
+    selfPreservationMin: atLeast,
+    selfPreservationWindow: windowMs,
+    selfPreservationHold: holdMs,
   } = options;
   const selfPreservation: GuardSettings = {
     ...before.guard,
-    ...(options.guard === undefined ? {} : { off: options.guard === 'off' }),
-    ...(guardPercent === undefined ? {} : { percent: guardPercent }),
-    ...(guardAtLeast === undefined ? {} : { atLeast: guardAtLeast }),
-    ...(guardWindow === undefined ? {} : { windowMs: guardWindow }),
-    ...(guardHold === undefined ? {} : { holdMs: guardHold }),
+    ...(options.selfPreservation === undefined ? {} : { off: options.selfPreservation === 'off' }),
+    ...(percent === undefined ? {} : { percent }),
+    ...(atLeast === undefined ? {} : { atLeast }),
+    ...(windowMs === undefined ? {} : { windowMs }),
+    ...(holdMs === undefined ? {} : { holdMs }),
   };
   return {
     guard: selfPreservation,

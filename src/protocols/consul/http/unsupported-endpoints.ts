@@ -6,7 +6,7 @@ const oneDatacenter = 'a Quorate cluster is one datacenter with one partition';
 
 /** Advice by path after /v1/. An entry also covers its subpaths, and the first match wins. */
 const advice: readonly (readonly [path: string, advice: string])[] = [
-  ['snapshot', 'use "quorate snapshot save" and "quorate snapshot restore"'],
+  ['snapshot', 'use "quorate backup save" and "quorate backup restore"'],
   ['operator/raft/peer', 'use "quorate cluster remove"'],
   ['operator/raft/transfer-leader', 'use "quorate cluster transfer-leader"'],
   [

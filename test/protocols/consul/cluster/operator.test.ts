@@ -37,7 +37,7 @@ it('has the Raft section of consul info', async () => {
 });
 
 it.each([
-  ['GET', 'snapshot', 404, 'quorate snapshot save'],
+  ['GET', 'snapshot', 404, 'quorate backup save'],
   ['DELETE', 'operator/raft/peer?id=x', 404, 'quorate cluster remove'],
   ['POST', 'operator/raft/transfer-leader', 404, 'quorate cluster transfer-leader'],
   ['PUT', 'operator/autopilot/configuration', 404, 'read-only'],

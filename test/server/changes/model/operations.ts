@@ -75,7 +75,7 @@ export function operationsOf(theme: Theme | 'freezes' | 'undos', world: World, r
         .reduce((last, each) => Math.max(last, each.id), 0);
       const steps = [{ count: 1 }, { percent: 50 }];
       return [
-        ...often(op('release', () => config.release(name, put, { byHand: true, steps }))),
+        ...often(op('release', () => config.release(name, put, { manual: true, steps }))),
         ...often(op('advance', () => config.releases[pick('advance', 'advance', 'promote', 'resume')](release))),
         op('stop', () => config.releases[pick('pause', 'abort')](release), passes),
         op('propose', () =>

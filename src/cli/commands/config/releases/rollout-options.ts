@@ -1,12 +1,11 @@
 /** Options that define the steps of a canary release. */
 
-import { type Command, InvalidArgumentError } from 'commander';
+import { type Command, InvalidArgumentError, Option } from 'commander';
 import { QuorateError } from '../../../../base/errors.js';
-import type { ReleaseStep, RolloutOptions } from '../../../../client/index.js';
+import type { CanaryOptions, ReleaseStep } from '../../../../client/index.js';
 import { CommandError, CommandExit } from '../../../../terminal/exit-codes.js';
 import { count, duration, list, positive } from '../../../../terminal/parse.js';
 import { tolerateOption } from '../../../../terminal/tolerate-option.js';
-import { RenamedOption } from '../../../renamed-option.js';
 import { conditions } from '../../service/selector-options.js';
 
 export interface StepOptions {
@@ -19,8 +18,8 @@ export interface StepOptions {
   readonly condition?: readonly string[];
   readonly bake?: number;
   readonly tolerate?: readonly string[];
-  readonly byHand?: boolean;
-  readonly acceptRefusals?: number;
+  readonly manual?: boolean;
+  readonly acceptRejections?: number;
 }
 
 /** Adds the options that a release policy has too. */
@@ -59,19 +58,12 @@ export function addStepOptions(command: Command): Command {
 
 export function addRolloutOptions(command: Command): Command {
   return addStepOptions(command)
+    .option('--accept-rejections <n>', 'number of consumers that may reject the new version as invalid', count)
     .addOption(
-      new RenamedOption(
-        '--accept-rejections <n>',
-        '--accept-refusals',
-        'number of consumers that may reject the new version as invalid',
-      ).argParser(count),
-    )
-    .addOption(
-      new RenamedOption(
+      new Option(
         '--manual',
-        '--by-hand',
         'disable canary analysis; control the release with "config advance", "promote" and "abort"',
-      ).conflicts(['for', 'acceptRefusals', 'condition', 'bake', 'tolerate', 'approveAfter']),
+      ).conflicts(['for', 'acceptRejections', 'condition', 'bake', 'tolerate', 'approveAfter']),
     );
 }
 
@@ -80,18 +72,18 @@ export function hasSteps({ to, for: forMs, service, where, by, approveAfter }: S
 }
 
 export function hasRollout(options: StepOptions): boolean {
-  const { byHand, acceptRefusals, condition, bake, tolerate } = options;
-  return hasSteps(options) || (byHand ?? acceptRefusals ?? condition ?? bake ?? tolerate) !== undefined;
+  const { manual, acceptRejections, condition, bake, tolerate } = options;
+  return hasSteps(options) || (manual ?? acceptRejections ?? condition ?? bake ?? tolerate) !== undefined;
 }
 
-export function rolloutOptions(options: StepOptions): RolloutOptions {
+export function rolloutOptions(options: StepOptions): CanaryOptions {
   const {
     to = [{ count: 1 }, { percent: 25 }],
     service: services,
     where: expressions,
     by,
-    byHand,
-    acceptRefusals,
+    manual,
+    acceptRejections,
     approveAfter = [],
   } = options;
   if (approveAfter.some((step) => step > to.length))
@@ -112,8 +104,8 @@ export function rolloutOptions(options: StepOptions): RolloutOptions {
     conditions: options.condition,
     bakeMs: options.bake,
     tolerate: options.tolerate,
-    byHand,
-    acceptRefusals,
+    manual,
+    acceptRejections,
   };
 }
 

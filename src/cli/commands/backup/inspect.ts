@@ -8,7 +8,7 @@ export function inspectCommand(terminal: Terminal): Command {
   return offlineCommand('inspect', 'verify a snapshot file and summarize its contents')
     .argument(
       '<file>',
-      'file saved by "quorate snapshot save", or by "etcdctl snapshot save" from a Quorate cluster',
+      'file saved by "quorate backup save", or by "etcdctl snapshot save" from a Quorate cluster',
       filePath,
     )
     .addHelpText(
@@ -17,7 +17,7 @@ export function inspectCommand(terminal: Terminal): Command {
 Reads the entire file. No cluster is needed.
 
 Example:
-  quorate snapshot inspect backup.snapshot`,
+  quorate backup inspect backup.snapshot`,
     )
     .action(async (file: string, _options: object, command: Command) => {
       const { inspectSnapshot } = await import('../../../member/backup/inspect.js');

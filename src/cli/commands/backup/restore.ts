@@ -59,9 +59,9 @@ The restored cluster delivers webhooks, runs health checks, queries Prometheus a
 output lists them. A copy restored with --drill never does any of that.
 
 Examples:
-  quorate snapshot restore backup.snapshot --settings new.yml
-  quorate snapshot restore backup.snapshot --settings new.yml --name n1
-  quorate snapshot restore backup.snapshot --settings new.yml --drill
+  quorate backup restore backup.snapshot --settings new.yml
+  quorate backup restore backup.snapshot --settings new.yml --name n1
+  quorate backup restore backup.snapshot --settings new.yml --drill
   quorate up --settings new.yml`,
     )
     .action(

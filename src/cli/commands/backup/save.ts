@@ -18,8 +18,8 @@ member's hash and read back from disk before it gets its final name. It contains
 documents, instances and leases.
 
 Examples:
-  quorate snapshot save backup.snapshot
-  quorate snapshot save "backup-$(date +%F).snapshot" --endpoints 127.0.0.1:7102`,
+  quorate backup save backup.snapshot
+  quorate backup save "backup-$(date +%F).snapshot" --endpoints 127.0.0.1:7102`,
     )
     .action((file: string, _options: object, command: Command) =>
       withClient(command, terminal, async ({ client, printResult }) => {

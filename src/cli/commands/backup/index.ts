@@ -2,10 +2,10 @@ import type { Command } from 'commander';
 import { callCommand } from '../../../terminal/call.js';
 import { withSubcommands } from '../../subcommands.js';
 
-/** `quorate snapshot …` */
-export function snapshotCommands(): Command {
+/** `quorate backup …` */
+export function backupCommands(): Command {
   return withSubcommands(
-    callCommand('snapshot', 'back up the cluster to a snapshot file, and restore a new cluster from a backup'),
+    callCommand('backup', 'back up the cluster to a file, and restore a new cluster from a backup'),
     {
       save: async () => (await import('./save.js')).saveCommand,
       inspect: async () => (await import('./inspect.js')).inspectCommand,
