@@ -281,3 +281,6 @@ export const KNOWN_LEVEL = Math.max(...Object.values(since));
 
 /** The level of the last release. No member serves below it, or accepts a peer that does not support it. */
 export const MIN_LEVEL = 23;
+
+/** The level of a new cluster's empty state, and the default wherever no level is sent or stored. */
+export const FIRST_LEVEL = 1;

@@ -114,7 +114,6 @@ export async function assemble(context: MemberContext): Promise<ComponentRunner>
     replica,
     instances: mirror,
     isConnected,
-    hasOldPeer: () => replica.hasPeerWithoutReports,
     isInSyncReplica,
     log,
     probes,

@@ -118,7 +118,7 @@ function twoClustersMessage(unordered: readonly Side[]): string {
 
 function describe({ names, history, summary }: Side): string {
   const subject = `${namesText(names)} ${names.length === 1 ? 'has' : 'have'}`;
-  if (!summary) return `${subject} data from an earlier version`;
+  if (!summary) return `${subject} other data`;
   const { members, revision, isRestored, hasQuorum, clientAddress } = summary;
   const data = `${isRestored ? 'a restored backup' : 'a cluster'} of ${namesText(members)}`;
   const quorum = hasQuorum ? 'has a quorum' : 'has no quorum';

@@ -57,7 +57,7 @@ function lostData(outsider: Outsider): string | undefined {
 
 function holdersOf({ self, gate }: Outsider): Holder[] {
   const rejecting = [...gate.objections.values()].flatMap(({ cause, status, summary }) =>
-    summary && status?.bootstrapped && ['sender', 'addressee', 'removed'].includes(cause)
+    summary && status.bootstrapped && ['sender', 'addressee', 'removed'].includes(cause)
       ? { ...summary, knowsId: summary.memberIds?.includes(self.id) ?? cause === 'addressee' }
       : [],
   );

@@ -62,8 +62,7 @@ export class Compactor {
     if (role !== 'leader' && !isDiskLow) return;
     const upTo = isDiskLow || monitors.quota.needsCompaction(machine, now) ? revision : old;
     const commands: Command[] = upTo === undefined ? [] : [{ kind: 'compact', revision: upTo }];
-    if (early !== undefined && early > (upTo ?? 0))
-      commands.push(...this.quotaCompaction.commands(machine, early, this.options.log));
+    if (early !== undefined && early > (upTo ?? 0)) commands.push(...this.quotaCompaction.commands(machine, early));
     const deadlineMs = now + electionMsOf(this.options);
     for (const command of commands) void submitAsMember(writes, command, { deadlineMs, queue: this.queue });
   }

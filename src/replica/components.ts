@@ -14,6 +14,7 @@ import { ConsistencyCheck } from './integrity/consistency-check.js';
 import { corruptAlarms } from './integrity/corrupt-alarm.js';
 import { LeaderChanges } from './leader-changes.js';
 import { LeaderDuties } from './leader-duties.js';
+import { LevelGate } from './level-gate.js';
 import { Loop } from './loop.js';
 import { Peers } from './membership/peers.js';
 import { Alarms } from './monitor/alarms.js';
@@ -79,7 +80,7 @@ export function createComponents(options: ReplicaOptions, loaded: StateMachine) 
   const faults = createFaults(options, alarms);
   // Request callbacks run inside the loop, where an exception would stop the member.
   const callbacks = faults.boundary('requests');
-  const isCurrent = (): boolean => !applier.installing && monitors.recency.isCurrent;
+  const isCurrent = (): boolean => levelGate.isOpen && !applier.installing && monitors.recency.isCurrent;
   const takesWork = (): boolean => options.isReadyForWork?.() !== false && isCurrent();
   const monitors = new Monitors(options, {
     consensus,
@@ -95,7 +96,7 @@ export function createComponents(options: ReplicaOptions, loaded: StateMachine) 
   const { quota, diskSpace } = monitors;
   const overload = new Overload(memberId, options, peers, alarms);
   const backlogs = new ListenBacklogs(memberId, options, peers);
-  const slowAccepts = new SlowAccepts({ overload, backlogs, machine, now });
+  const slowAccepts = new SlowAccepts({ overload, backlogs, now });
   const stages = new WriteStages(now);
 
   // Storage.
@@ -111,7 +112,8 @@ export function createComponents(options: ReplicaOptions, loaded: StateMachine) 
   const trimmer = new LogTrimmer(store, sender, options.keepLogBytes, bounds);
 
   // Requests.
-  const reads = new ReadPath(options, { loop, consensus, monitors, callbacks, reaches, machine });
+  const levelGate = new LevelGate(options, { consensus, recency: monitors.recency, machine });
+  const reads = new ReadPath(options, { loop, consensus, monitors, levelGate, callbacks, reaches, machine });
   const leadership = new Leadership(electionMsOf(options), bounds.inflightBytes, wall, overload, backlogs, stages);
   const writes = new WritePath(options, {
     loop,
@@ -121,6 +123,7 @@ export function createComponents(options: ReplicaOptions, loaded: StateMachine) 
     stages,
     slowAccepts,
     gate: new QuotaGate(quota, machine, new DiskGate(diskSpace, machine, now)),
+    levelGate,
     callbacks,
     readBarrier: (deadlineMs, done) => reads.barrier(deadlineMs, done),
     machine,
@@ -129,9 +132,8 @@ export function createComponents(options: ReplicaOptions, loaded: StateMachine) 
   const applier = new Applier(options, loaded, { persister, peers, proposals, trimmer, diskSpace, stages, faults });
   const subscribers = new Subscribers(now);
   const drains = createDrains(options, subscribers, peers, consensus);
-  const level = (): number => machine().level;
   const isHeard = (peer: MemberId): boolean => monitors.getsReportsFrom(peer);
-  const peerQueries = new PeerQueries({ memberId, incarnation, transport, level, isHeard, clock: scheduler });
+  const peerQueries = new PeerQueries({ memberId, incarnation, transport, isHeard, clock: scheduler });
 
   // Background work.
   const leaderDuties = new LeaderDuties(options, {
@@ -203,6 +205,7 @@ export function createComponents(options: ReplicaOptions, loaded: StateMachine) 
     stages,
     persister,
     consistencyCheck,
+    levelGate,
     reads,
     writes,
     applier,

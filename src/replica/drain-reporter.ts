@@ -27,15 +27,13 @@ export class DrainReporter {
 
   /** Responds to a query. A drain that ends sends no cancellation: it stops renewing its query. */
   onQuery(peer: MemberId, token: number, data: Uint8Array): void {
-    const { namespace, service, revision, sought, follow } = Query.decode(data);
+    const { namespace, service, revision, sought } = Query.decode(data);
     const query = { namespace, service, revision: revision as Revision, sought };
-    const sent = this.encode(query, follow);
-    if (follow) {
-      const checkedAt = this.now();
-      const until = checkedAt + limits.drainResponseMs;
-      const { changes } = this.subscribers;
-      this.drains.set(`${peer} ${token}`, { peer, token, query, until, sent, checkedAt, changes });
-    }
+    const sent = this.encode(query);
+    const checkedAt = this.now();
+    const until = checkedAt + limits.drainResponseMs;
+    const { changes } = this.subscribers;
+    this.drains.set(`${peer} ${token}`, { peer, token, query, until, sent, checkedAt, changes });
     this.send(peer, token, sent);
   }
 
@@ -57,7 +55,7 @@ export class DrainReporter {
   }
 
   private check(drain: FollowingDrain, now: number): void {
-    const state = this.encode(drain.query, true);
+    const state = this.encode(drain.query);
     drain.checkedAt = now;
     drain.changes = this.subscribers.changes;
     if (Buffer.compare(state, drain.sent) === 0) return;
@@ -65,7 +63,7 @@ export class DrainReporter {
     this.send(drain.peer, drain.token, state);
   }
 
-  private encode(query: SubscribersQuery, followed: boolean): Uint8Array {
+  private encode(query: SubscribersQuery): Uint8Array {
     const { missing, vanished, found, readers, ...numbers } = this.subscribers.report(query);
     return State.encode({
       ...numbers,
@@ -73,7 +71,7 @@ export class DrainReporter {
       vanished: [...vanished],
       found: [...found],
       readers: [...readers],
-      followed,
+      followed: true,
     });
   }
 }

@@ -1,6 +1,6 @@
 /**
  * Tracks drain requests, which wait until all subscribers of a service have acknowledged a revision. Every member is
- * asked for the state of its subscribers, and then reports changes (drain-reporter.ts). Older members are polled.
+ * asked for the state of its subscribers, and then reports changes (drain-reporter.ts).
  */
 import type { QuorateError } from '../base/errors.js';
 import type { MemberId } from '../base/ids.js';
@@ -33,7 +33,7 @@ interface Disconnect {
 type Done = (error: QuorateError | undefined, known: SubscriberProgress | undefined) => void;
 
 interface PeerResponse {
-  readonly state: ConsumersReport & { readonly followed: boolean };
+  readonly state: ConsumersReport;
   readonly at: number;
 }
 
@@ -278,5 +278,5 @@ function vanishedIn(states: readonly ConsumersReport[]): string[] {
 /** Returns the time between two queries to a peer. */
 function pauseMs(response: PeerResponse | undefined, isSameQuery: boolean): number {
   if (!response) return responseTimeoutMs;
-  return response.state.followed && isSameQuery ? limits.drainRenewMs : limits.drainPollMs;
+  return isSameQuery ? limits.drainRenewMs : limits.drainPollMs;
 }

@@ -1,4 +1,4 @@
-/** Errors for requests to a member that is out of service. Clients of every version fail over on MEMBER_STOPPING. */
+/** Errors for requests to a member that is out of service. Clients fail over on MEMBER_STOPPING. */
 import { QuorateError } from '../base/errors.js';
 
 export function steppedAsideError(): QuorateError {

@@ -60,8 +60,9 @@ export interface ReplicaOptions {
   readonly comparesClocks?: boolean;
   readonly random: Random;
   readonly scheduler: Scheduler;
-  /** For tests only: smaller limits, and the feature level and limits of other versions (base/levels.ts). */
+  /** For tests only: smaller limits, and the feature levels and limits of other versions (base/levels.ts). */
   readonly bounds?: ReplicaBounds;
+  readonly minLevel?: number;
   readonly knownLevel?: number;
   readonly boundsAt?: BoundsAt;
   /** Called on every tick. While it returns false, peers run this member's health checks. */

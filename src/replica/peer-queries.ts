@@ -3,14 +3,12 @@
  * opaque to this layer.
  */
 import type { MemberId } from '../base/ids.js';
-import { since } from '../base/levels.js';
 import type { PeerQueryMessage, Transport } from './transport/transport.js';
 
 export interface PeerQueriesOptions {
   readonly memberId: MemberId;
   readonly incarnation: number;
   readonly transport: Pick<Transport, 'isConnected' | 'isRefusing' | 'send'>;
-  readonly level: () => number;
   /** Returns true if a peer's messages arrive. It is running then, even if a firewall refuses connections to it. */
   readonly isHeard?: (peer: MemberId) => boolean;
   readonly clock: { now(): number; wall(): number };
@@ -42,11 +40,6 @@ export class PeerQueries {
     this.token = (options.incarnation % 2 ** 20) * 2 ** 32;
   }
 
-  /** False if the feature level is too low to guarantee that all members support peer queries. */
-  get isSupported(): boolean {
-    return this.options.level() >= since.peerQueries;
-  }
-
   linkTo(member: MemberId): LinkState {
     const { memberId, transport } = this.options;
     if (member === memberId || transport.isConnected(member)) return { connection: 'open' };
@@ -67,7 +60,7 @@ export class PeerQueries {
    */
   query(to: MemberId, data: Uint8Array, waitMs: number): Promise<Uint8Array | undefined> {
     const { memberId, transport, clock } = this.options;
-    if (to !== memberId && !(this.isSupported && transport.isConnected(to))) return Promise.resolve(undefined);
+    if (to !== memberId && !transport.isConnected(to)) return Promise.resolve(undefined);
     return new Promise((resolve) => {
       const token = ++this.token;
       this.pending.set(token, { to, deadline: clock.now() + waitMs, resolve });

@@ -3,7 +3,6 @@
  * retention period. Its most recent history stays, and other tenants keep all of theirs.
  */
 import type { ClusterTime, Revision } from '../base/ids.js';
-import { since } from '../base/levels.js';
 import { limits } from '../base/limits.js';
 import type { Log } from '../base/log.js';
 import type { CompactCommand } from '../core/machine/commands/compact.js';
@@ -34,16 +33,9 @@ export class QuotaCompaction {
     return old !== undefined && dueHistories(machine, old).length > 0 ? old : undefined;
   }
 
-  /** Returns the commands for a compaction that is due. At earlier feature levels, it can only cover the whole cluster. */
-  commands(machine: StateMachine, revision: Revision, log: Log): CompactCommand[] {
-    const due = dueHistories(machine, revision);
-    if (machine.level >= since.tenantHistory) return due.map((tenant) => ({ kind: 'compact', revision, tenant }));
-    if (machine.compacting) return [];
-    log.warn(
-      { owners: [...new Set(due.map(quotaOwnerText))], revision, runbook },
-      `compacting the whole cluster early for a bytes quota; from feature level ${since.tenantHistory} on, only its owner is compacted`,
-    );
-    return [{ kind: 'compact', revision }];
+  /** Returns the commands for a compaction that is due. */
+  commands(machine: StateMachine, revision: Revision): CompactCommand[] {
+    return dueHistories(machine, revision).map((tenant) => ({ kind: 'compact', revision, tenant }));
   }
 
   /** Logs the tenants that have been compacted early, by the leader or by the state machine. Call periodically. */
@@ -69,7 +61,7 @@ export class QuotaCompaction {
 function dueHistories(machine: StateMachine, revision: Revision): TenantHistory[] {
   return machine.quotas.storageAccounts().flatMap((account) =>
     historyParts.flatMap((part) => {
-      if (!needsCompaction(account, part, machine.level)) return [];
+      if (!needsCompaction(account, part)) return [];
       const history = { scope: account.scope, name: account.name, part };
       const floor = machine.floors.get(history);
       return floor && (floor.revision >= revision || floor.cursor !== undefined) ? [] : history;
@@ -78,9 +70,8 @@ function dueHistories(machine: StateMachine, revision: Revision): TenantHistory[
 }
 
 /** Compares the old revisions with the free space, not with the quota, because one large write may need all of it. */
-function needsCompaction({ limits, usage }: StorageAccount, part: HistoryPart, level: number): boolean {
+function needsCompaction({ limits, usage }: StorageAccount, part: HistoryPart): boolean {
   if (limits.bytes === undefined) return false;
-  if (level < since.tenantHistory) return usage.compactableBytes > Math.max(0, limits.bytes - usage.bytes) / 2;
   const used = part === 'data' ? usage.chargedBytes : usage.bytes;
   return usage.compactableIn(part) > Math.max(0, limits.bytes - used) / 2;
 }

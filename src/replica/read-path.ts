@@ -8,8 +8,9 @@ import { isQuorum } from '../core/raft/quorum.js';
 import type { Ready } from '../core/raft/types.js';
 import type { Consensus } from './consensus.js';
 import { stoppingError } from './errors.js';
+import type { LevelGate } from './level-gate.js';
 import type { Loop } from './loop.js';
-import { catchingUpError, emptyMemberError } from './membership/recovery-watch.js';
+import { catchingUpError } from './membership/recovery-watch.js';
 import type { Monitors } from './monitor/monitors.js';
 import { electionMsOf, type ReplicaOptions } from './options.js';
 import { type ReadCallback, Reads } from './reads.js';
@@ -22,6 +23,7 @@ interface Dependencies {
   readonly loop: Pick<Loop, 'schedule' | 'stopped'>;
   readonly consensus: Pick<Consensus, 'raft' | 'status' | 'isRecovering'>;
   readonly monitors: Pick<Monitors, 'hasSteppedAside' | 'recency'>;
+  readonly levelGate: Pick<LevelGate, 'isOpen' | 'rejection' | 'aloneError'>;
   readonly callbacks: Boundary;
   reaches(member: MemberId): boolean;
   machine(): StateMachine;
@@ -55,6 +57,17 @@ export class ReadPath {
 
   /** See Replica.readBarrier. */
   barrier(deadlineMs: number, callback: ReadCallback): RequestHandle {
+    if (this.deps.levelGate.isOpen) return this.barrierAtAnyLevel(deadlineMs, callback);
+    let held: RequestHandle | undefined;
+    const confirming = this.barrierAtAnyLevel(deadlineMs, (error) => {
+      if (error || this.deps.levelGate.isOpen) callback(error);
+      else held = this.pending.hold(deadlineMs, this.deps.callbacks.wrap('a read', callback));
+    });
+    return { cancel: () => (held ?? confirming).cancel() };
+  }
+
+  /** See Replica.readBarrierAtAnyLevel. */
+  barrierAtAnyLevel(deadlineMs: number, callback: ReadCallback): RequestHandle {
     const { loop, callbacks } = this.deps;
     const done = callbacks.wrap('a read', callback);
     const waiting = this.isCatchingUp
@@ -116,28 +129,30 @@ export class ReadPath {
     // First, so that the responses carry the new age.
     this.deps.monitors.recency.onApplied();
     this.pending.onApplied(appliedIndex, revision);
+    if (this.deps.levelGate.isOpen) this.pending.release(undefined);
   }
 
   tick(now: number): void {
     this.pending.expire(now);
-    const { monitors, loop } = this.deps;
+    const { monitors, loop, levelGate } = this.deps;
     const { heartbeatTicks, tickMs } = this.options;
     // A request that can wait shares the turn and the packet of the next heartbeat. A sole voter has none.
     if (monitors.recency.requestDue(now) === 'now' || monitors.recency.requestDue(now - heartbeatTicks * tickMs))
       loop.schedule();
-    if (this.deps.machine().appliedIndex === 0) this.failIfAlone(now);
+    if (levelGate.rejection) this.pending.release(levelGate.rejection);
+    else if (!levelGate.isOpen) this.failIfAlone(now);
   }
 
   /**
-   * Reads on an empty member wait for a new cluster's first election. If too few peers are reachable for one, this
-   * member may instead have lost its disk, and its clients should try the others.
+   * Reads at the level gate wait for an election, such as a new cluster's first. If too few peers are reachable for one,
+   * this member may instead have lost its disk, and its clients should try the others.
    */
   private failIfAlone(now: number): void {
     const { leader, recovering, membership } = this.deps.consensus.status;
     this.firstTickAt ??= now;
     if (now - this.firstTickAt < connectElections * electionMsOf(this.options)) return;
     if (leader === undefined && !recovering && !isQuorum(membership.voters, membership.outgoing, this.deps.reaches))
-      this.failAll(emptyMemberError());
+      this.failAll(this.deps.levelGate.aloneError);
   }
 
   failAll(error: QuorateError): void {

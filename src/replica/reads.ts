@@ -46,6 +46,8 @@ export class Reads {
   /** Batches of linearizable reads whose read index the leader has confirmed, but this member has not applied yet. */
   private confirmed: { index: Index; readers: Reader[] }[] = [];
   private forRevision: { revision: Revision; reader: Reader }[] = [];
+  /** Confirmed reads that wait at the level gate (level-gate.ts). */
+  private held: Reader[] = [];
   private readonly count: Count = { waiting: 0 };
   /** Number of reads rejected by load shedding. */
   shedCalls = 0;
@@ -81,6 +83,17 @@ export class Reads {
     const isFull = revision > applied && this.forRevision.length >= this.bound / 2;
     if (!this.rejectIfFull(reader, isFull)) this.forRevision.push({ revision, reader });
     return reader;
+  }
+
+  /** Keeps a read waiting until release() is called. */
+  hold(deadline: number, done: ReadCallback): RequestHandle {
+    const reader = new Reader(this.count, deadline, done);
+    this.held.push(reader);
+    return reader;
+  }
+
+  release(error: QuorateError | undefined): void {
+    if (this.held.length > 0) for (const reader of this.held.splice(0)) reader.finish(error);
   }
 
   private rejectIfFull(reader: Reader, isFull = false): boolean {
@@ -135,6 +148,7 @@ export class Reads {
 
   expire(now: number): void {
     this.arriving = expired(this.arriving, now);
+    this.held = expired(this.held, now);
     for (const round of this.inFlight) round.readers = expired(round.readers, now);
     if (this.confirmed.length > 0) {
       for (const round of this.confirmed) for (const reader of round.readers) expireOne(reader, now);
@@ -148,7 +162,7 @@ export class Reads {
   }
 
   failAll(error: QuorateError): void {
-    const readers = [...this.arriving];
+    const readers = [...this.arriving, ...this.held.splice(0)];
     for (const round of [...this.inFlight.splice(0), ...this.confirmed]) readers.push(...round.readers);
     for (const { reader } of this.forRevision) readers.push(reader);
     this.arriving = [];

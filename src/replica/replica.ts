@@ -115,7 +115,8 @@ export class MemberReplica implements Replica {
   }
 
   private expireRequests(now: number): void {
-    const { writes, reads, leaderChanges, peers, drains, peerQueries, snapshots } = this.components;
+    const { levelGate, writes, reads, leaderChanges, peers, drains, peerQueries, snapshots } = this.components;
+    levelGate.tick(now);
     writes.expire(now);
     reads.tick(now);
     leaderChanges.expire(now);
@@ -191,6 +192,10 @@ export class MemberReplica implements Replica {
     return this.components.reads.barrier(deadlineMs, done);
   }
 
+  readBarrierAtAnyLevel(deadlineMs: number, done: ReadCallback): RequestHandle {
+    return this.components.reads.barrierAtAnyLevel(deadlineMs, done);
+  }
+
   waitForRevision(revision: Revision, deadlineMs: number, done: ReadCallback): RequestHandle {
     return this.components.reads.waitForRevision(revision, deadlineMs, done);
   }
@@ -258,7 +263,15 @@ export class MemberReplica implements Replica {
     return this.machine.appliedIndex === 0;
   }
 
+  get isBelowMinLevel(): boolean {
+    return !this.components.levelGate.isOpen;
+  }
+
   get isBehind(): boolean {
+    return this.isBelowMinLevel || this.lacksData;
+  }
+
+  get lacksData(): boolean {
     return this.isEmpty || this.components.reads.isCatchingUp;
   }
 
@@ -362,10 +375,6 @@ export class MemberReplica implements Replica {
 
   isActivePeer(peer: MemberId): boolean {
     return this.components.monitors.isActivePeer(peer);
-  }
-
-  get hasPeerWithoutReports(): boolean {
-    return this.components.monitors.hasPeerWithoutReports;
   }
 
   load(): ReplicaLoad {

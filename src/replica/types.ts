@@ -55,7 +55,6 @@ type MemberAction =
     }
   | { readonly kind: 'promote'; readonly id: MemberId }
   | { readonly kind: 'remove'; readonly id: MemberId }
-  /** Requires feature level `readReplicas`. */
   | { readonly kind: 'setReadReplica'; readonly id: MemberId; readonly enabled: boolean }
   /** Updates a member's name or addresses. Undefined fields are unchanged. */
   | {
@@ -205,10 +204,11 @@ export interface Replica {
   readonly znodeListeners: Set<ZnodeListener>;
   /** True until this member has applied an entry. It cannot tell a new cluster from one whose data it has lost. */
   readonly isEmpty?: boolean;
-  /**
-   * True while this member is empty, is recovering from data loss, or has stepped aside. Its state may be far out of
-   * date, so every read must go through readBarrier().
-   */
+  /** True while this member is empty, is recovering from data loss, or has stepped aside. */
+  readonly lacksData: boolean;
+  /** True while reads, writes and background work wait for the minimum feature level (level-gate.ts). */
+  readonly isBelowMinLevel: boolean;
+  /** True while this member lacks data or is below the minimum level, so every read must go through readBarrier(). */
   readonly isBehind: boolean;
   /**
    * True while this member's state is recent enough to act on (monitor/recency.ts). False after a start, a Raft
@@ -220,6 +220,7 @@ export interface Replica {
    * - NO_QUORUM once `deadlineMs` (performance.now() time) has passed;
    * - OVERLOADED, without effect, if the queue or the member is shedding load;
    * - NO_SPACE, without effect, until memory or disk space is freed;
+   * - MEMBER_STARTING, without effect, if the leader keeps the cluster below the minimum feature level;
    * - LEVEL_NOT_KNOWN, without effect, if the command is above the feature level that this member has applied.
    *
    * `done` gets each of these errors, possibly before this returns. A member's own commands use submitAsMember().
@@ -250,6 +251,8 @@ export interface Replica {
    * index, Raft dissertation §6.4).
    */
   readBarrier(deadlineMs: number, done: (error: QuorateError | undefined) => void): RequestHandle;
+  /** Like readBarrier, but passes the level gate. Only for managing the cluster, which includes raising its level. */
+  readBarrierAtAnyLevel(deadlineMs: number, done: (error: QuorateError | undefined) => void): RequestHandle;
   /** Calls done(undefined) when this member has applied the revision. */
   waitForRevision(
     revision: Revision,
@@ -267,7 +270,7 @@ export interface Replica {
     deadlineMs: number,
     done: (error: QuorateError | undefined, known: SubscriberProgress | undefined) => void,
   ): RequestHandle;
-  readonly peerQueries: Pick<PeerQueries, 'query' | 'handler' | 'linkTo' | 'isDown' | 'isSupported'>;
+  readonly peerQueries: Pick<PeerQueries, 'query' | 'handler' | 'linkTo' | 'isDown'>;
   /** When this member became leader, by the wall clock. Undefined if it is not the leader. */
   readonly leadsSinceMs?: number;
   /** On the leader: true while a member that may be running is unreachable, and shortly afterward. */

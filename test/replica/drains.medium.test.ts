@@ -6,7 +6,6 @@ import { Drains, type DrainsHost } from '../../src/replica/drains.js';
 import type { SubscribersMessage } from '../../src/replica/transport/transport.js';
 import type { SubscriberProgress } from '../../src/replica/types.js';
 import { Subscribers } from '../../src/replica/watch/subscribers.js';
-import { SubscribersQuery } from '../../src/wire/proto/gen/internal.js';
 
 const ids = [1, 2, 3] as MemberId[];
 const web = { namespace: 'ns', services: ['web'] };
@@ -22,8 +21,6 @@ class Trio {
   readonly dead = new Set<MemberId>();
   /** Members that receive queries but never respond. */
   readonly mute = new Set<MemberId>();
-  /** Members that ignore `follow`, as version 0.2.0 does. */
-  readonly old = new Set<MemberId>();
   messages = 0;
 
   constructor() {
@@ -76,11 +73,7 @@ class Trio {
     if (this.dead.has(message.to) || this.dead.has(message.from)) return;
     if (!message.isResponse && this.mute.has(message.to)) return;
     this.messages++;
-    const isForOld = !message.isResponse && this.old.has(message.to);
-    const data = isForOld
-      ? SubscribersQuery.encode({ ...SubscribersQuery.decode(message.data), follow: false })
-      : message.data;
-    this.drains[ids.indexOf(message.to)]?.onMessage({ ...message, data });
+    this.drains[ids.indexOf(message.to)]?.onMessage(message);
   }
 }
 
@@ -356,16 +349,6 @@ test('members report a watch that becomes current without an acknowledgment', ()
   const result = trio.wait();
   trio.pass(100);
   position.told = 9;
-  trio.pass(limits.drainPollMs);
-  expect(result.known).toMatchObject({ subscribers: 1, acknowledged: 1 });
-});
-
-test('polls a member that does not report changes', () => {
-  trio.old.add(2 as MemberId);
-  trio.watch(1, 'b');
-  const result = trio.wait();
-  trio.pass(100);
-  trio.of(1).acknowledge('b', 9);
   trio.pass(limits.drainPollMs);
   expect(result.known).toMatchObject({ subscribers: 1, acknowledged: 1 });
 });

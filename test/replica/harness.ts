@@ -4,7 +4,7 @@
  */
 import { assert, present } from '../../src/base/assert.js';
 import type { ClusterId, Key, LeaseId, MemberId, Revision } from '../../src/base/ids.js';
-import { KNOWN_LEVEL } from '../../src/base/levels.js';
+import { KNOWN_LEVEL, MIN_LEVEL } from '../../src/base/levels.js';
 import { silentLog } from '../../src/base/log.js';
 import { seededRandom } from '../../src/base/random.js';
 import type { Cpu } from '../../src/base/system/cpu.js';
@@ -41,7 +41,8 @@ export interface Options {
   readonly bounds?: Partial<ReplicaBounds>;
   /** Each member's memory quota, in bytes. */
   readonly quotas?: readonly (number | undefined)[];
-  /** The highest feature level that the members initially support. */
+  /** The lowest and highest feature levels that the members initially support. */
+  readonly minLevel?: number;
   readonly knownLevel?: number;
   readonly comparesClocks?: boolean;
   readonly disk?: DiskSettings;
@@ -83,7 +84,8 @@ export class TestMember {
   unrecoverable: readonly string[] | undefined;
   /** The disk stalls any write for which this returns true. */
   stuckAt: (synced: boolean) => boolean = () => false;
-  /** The highest supported feature level, effective from the next start. */
+  /** The lowest and highest supported feature levels, effective from the next start. */
+  minLevel: number;
   knownLevel: number;
   /** The memory quota, effective from the next start. */
   quotaBytes: number | undefined;
@@ -108,6 +110,7 @@ export class TestMember {
     private readonly bootstraps = true,
   ) {
     this.disk = this.emptyDisk();
+    this.minLevel = cluster.options.minLevel ?? MIN_LEVEL;
     this.knownLevel = cluster.options.knownLevel ?? KNOWN_LEVEL;
     this.quotaBytes = cluster.options.quotas?.[id - 1];
   }
@@ -131,7 +134,7 @@ export class TestMember {
       this.fatal ??= error;
     };
     const run = ++this.starts;
-    const { knownLevel } = this;
+    const { minLevel, knownLevel } = this;
     const store = new MemoryStore(this.disk, { onFatal, now: () => 1_000_000 * run, knownLevel });
     this.unrecoverable = undefined;
     const stored = await cluster.during(store.open(identity));
@@ -163,6 +166,7 @@ export class TestMember {
           defer: (callback) => cluster.later(() => this.whenAwake(() => alive() && callback())),
           afterResponses: (callback) => callback(),
         },
+        minLevel,
         knownLevel,
         ...(this.cpu && { cpu: this.cpu }),
         log: { ...silentLog, warn: (_, message) => void this.warnings.push(message) },

@@ -1,28 +1,21 @@
 import { expect, it } from 'vitest';
 import type { MemberId } from '../../src/base/ids.js';
-import { since } from '../../src/base/levels.js';
 import { PeerQueries } from '../../src/replica/peer-queries.js';
 import type { PeerMessage, PeerQueryMessage } from '../../src/replica/transport/transport.js';
 
 const [self, peer] = [1 as MemberId, 2 as MemberId];
 
-function startQuery(incarnation = 1, level: number = since.peerQueries) {
+function startQuery(incarnation = 1) {
   const sent: PeerQueryMessage[] = [];
   const send = (message: PeerMessage) => message.kind === 'peerQuery' && sent.push(message);
   const queries = new PeerQueries({
     memberId: self,
     incarnation,
     transport: { isConnected: () => true, send },
-    level: () => level,
     clock: { now: () => 0, wall: () => 0 },
   });
   return { queries, sent, response: queries.query(peer, Buffer.from('?'), 100) };
 }
-
-it('sends no query below the required feature level', async () => {
-  const { response, sent } = startQuery(1, since.first);
-  expect([await response, sent]).toEqual([undefined, []]);
-});
 
 it('resolves to undefined on timeout or disconnect', async () => {
   const [late, lost] = [startQuery(), startQuery()];

@@ -28,10 +28,7 @@ export interface Operation {
 
 /** Slack after the deadline, to allow for the member's ticks and event loop turns. */
 const lateMs = 400;
-/**
- * Errors after which the command may still have been applied. With LOGIN_REQUIRED, another attempt may have been
- * applied, because a member that lags behind the feature level sends no principal.
- */
+/** Errors after which the command may still have been applied. With LOGIN_REQUIRED, another attempt may have been. */
 const unknownReasons = new Set(['NO_QUORUM', 'OUTCOME_UNKNOWN', 'MEMBER_STOPPING', 'LOGIN_REQUIRED']);
 
 export class Calls {

@@ -3,7 +3,6 @@
  * results. This checks the state machine's timers and fencing; the fleet simulator (releases/) checks the rules.
  */
 import { MEMBER } from '../../src/base/ids.js';
-import { since } from '../../src/base/levels.js';
 import type { Random } from '../../src/base/random.js';
 import type { Release } from '../../src/core/model/releases/release.js';
 import type { MemberReplica } from '../../src/replica/replica.js';
@@ -46,7 +45,7 @@ export class CanaryReleases {
 
   private act(member: SimMember): void {
     const { replica } = member;
-    if (!replica || this.isOver || replica.machine.level < since.canaryAnalysis) return;
+    if (!replica || this.isOver || replica.isBelowMinLevel) return;
     const { releases } = replica.machine;
     const [release] = releases.open(namespace);
     if (!release) {

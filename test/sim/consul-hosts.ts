@@ -2,7 +2,6 @@
  * Hosts that register services and checks through the Consul adapter's write path. They use few IDs, so that the IDs
  * collide.
  */
-import { since } from '../../src/base/levels.js';
 import type { Random } from '../../src/base/random.js';
 import type { CheckRecord, CheckStatus } from '../../src/core/model/agent-record.js';
 import { findCheck, ownerIn, registrationOf } from '../../src/protocols/consul/catalog/registrations.js';
@@ -58,7 +57,7 @@ export class ConsulHost {
     if (!this.active) return;
     this.later();
     const member = this.pick(this.around.members);
-    if ((member.replica?.machine.level ?? 0) < since.ownedRecords) return;
+    if (!member.replica || member.replica.isBelowMinLevel) return;
     const node = this.pick(nodes);
     const dice = this.random();
     if (dice < 0.05) this.mark(member, node);

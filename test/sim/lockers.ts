@@ -3,7 +3,6 @@
  * session.
  */
 import { type Key, NO_LEASE } from '../../src/base/ids.js';
-import { since } from '../../src/base/levels.js';
 import type { Random } from '../../src/base/random.js';
 import { Items } from '../../src/protocols/consul/kv/items.js';
 import {
@@ -53,7 +52,7 @@ export class Locker {
     const { members } = this.around;
     const member = members[Math.floor(this.random() * members.length)] as SimMember;
     const machine = member.replica?.machine;
-    if (!machine || machine.level < since.ownedRecords) return;
+    if (!machine || member.replica?.isBelowMinLevel) return;
     const dice = this.random();
     const { session } = this;
     if (!session) this.create(member);

@@ -3,7 +3,6 @@
  * clients edit, delete and release those documents. One clock is often far ahead. The real merge runs in a worker
  * thread, so concatenation stands in for it.
  */
-import { since } from '../../src/base/levels.js';
 import { silentLog } from '../../src/base/log.js';
 import type { Random } from '../../src/base/random.js';
 import type { Command } from '../../src/core/machine/commands/all.js';
@@ -54,7 +53,7 @@ export class Proposers {
 
   private act(member: SimMember): void {
     const { replica } = member;
-    if (!replica || replica.machine.level < since.stableHistory) return;
+    if (!replica || replica.isBelowMinLevel) return;
     const schedule = this.scheduleOf(member, replica);
     if (schedule.isDue) void schedule.round();
     if (this.random() > 0.3) return;

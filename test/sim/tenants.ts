@@ -5,7 +5,6 @@
  */
 
 import type { Revision } from '../../src/base/ids.js';
-import { since } from '../../src/base/levels.js';
 import type { QuotaTarget } from '../../src/base/quotas/quotas.js';
 import type { Random } from '../../src/base/random.js';
 import type { Command } from '../../src/core/machine/commands/all.js';
@@ -68,9 +67,8 @@ export class Tenants {
     const { replica } = member;
     const { calls } = this.around;
     if (!replica || this.random() > 0.5) return;
-    if (replica.machine.level >= since.tenantHistory && this.random() < 0.1)
-      calls.submit(member, this.compact(replica.machine));
-    const isAdmin = replica.machine.level >= since.quotas && this.random() < 0.15;
+    if (this.random() < 0.1) calls.submit(member, this.compact(replica.machine));
+    const isAdmin = this.random() < 0.15;
     if (isAdmin) calls.submit(member, this.changeQuota());
     else if (this.hasUsers) this.writeAsUser(member, replica.machine);
     else calls.submit(member, this.write());

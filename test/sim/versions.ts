@@ -2,6 +2,7 @@
  * In some seeds, members run different versions and are upgraded or downgraded one by one under load. Each feature
  * level applies the log differently, so a member at the wrong level diverges.
  */
+import { MIN_LEVEL } from '../../src/base/levels.js';
 import { limits } from '../../src/base/limits.js';
 import type { Random } from '../../src/base/random.js';
 import type { Bounds, BoundsAt } from '../../src/core/machine/bounds.js';
@@ -32,7 +33,7 @@ export interface Build {
 /** Returns undefined for most seeds, in which all members run the current version. */
 export function drawVersionMix(random: Random): VersionMix | undefined {
   if (random() >= 0.3) return undefined;
-  const oldest = random() < 0.7 ? 1 : 2;
+  const oldest = random() < 0.7 ? MIN_LEVEL : MIN_LEVEL + 1;
   return {
     oldest,
     newest: random() < 0.7 ? oldest + 1 : oldest + 2,
@@ -42,6 +43,7 @@ export function drawVersionMix(random: Random): VersionMix | undefined {
   };
 }
 
+/** The limits of each feature level, from the minimum on. */
 const bounds: readonly Bounds[] = [
   limits,
   { ...limits, scrubsPerEntry: 50, keptVersions: 3 },
@@ -107,7 +109,7 @@ export class Versions {
 
   private build(knownLevel: number): Build {
     // For a level that it does not support, a version uses its own highest level.
-    const boundsAt: BoundsAt = (level) => bounds[Math.min(level, knownLevel) - 1] ?? limits;
+    const boundsAt: BoundsAt = (level) => bounds[Math.min(level, knownLevel) - MIN_LEVEL] ?? limits;
     return { knownLevel, boundsAt, levelWaitMs: this.mixture.waitMs, later: () => this.build(this.newest) };
   }
 

@@ -3,7 +3,6 @@
  * second webhook. The other workloads cause the events, and the chain hash checks that all members derive the same.
  */
 
-import { since } from '../../src/base/levels.js';
 import { silentLog } from '../../src/base/log.js';
 import type { Random } from '../../src/base/random.js';
 import type { Command } from '../../src/core/machine/commands/all.js';
@@ -45,23 +44,22 @@ export class Webhooks {
 
   private act(member: SimMember): void {
     const { replica } = member;
-    if (!replica || replica.machine.level < since.webhooks) return;
+    if (!replica || replica.isBelowMinLevel) return;
     const { webhooks } = replica.machine;
     const steady = webhooks.get('steady');
     if (steady && webhooks.backlogOf(steady).progress.delivered > this.accepted.length)
       this.around.world.violated('webhooks', 'an event counts as delivered, but the receiver has not accepted it');
     this.dispatcherOf(member, replica).tick();
-    if (this.random() < 0.1)
-      this.around.calls.submit(member, steady ? this.change(replica.machine.level) : createWebhook('steady'));
+    if (this.random() < 0.1) this.around.calls.submit(member, steady ? this.change() : createWebhook('steady'));
   }
 
-  private change(level: number): Command {
+  private change(): Command {
     const named = { kind: 'changeWebhook', name: 'changing' } as const;
     const dice = this.random();
     if (dice < 0.3) return createWebhook(named.name);
     if (dice < 0.45) return { ...named, action: 'delete' };
     if (dice < 0.6) return { ...named, action: 'skip', all: dice < 0.5 };
-    if (dice < 0.7 && level >= since.chatBots)
+    if (dice < 0.7)
       return { ...named, action: 'update', settings: { format: 'feishu', botSecret: dice < 0.65 ? 'secret' : '' } };
     return { ...named, action: 'update', settings: { events: [dice < 0.8 ? '*' : 'service.*'], paused: dice > 0.9 } };
   }

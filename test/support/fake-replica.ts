@@ -30,6 +30,7 @@ import type { FollowerStatus } from '../../src/core/raft/types.js';
 import { decodeCommand } from '../../src/replica/codec/command-codec.js';
 import { Drains } from '../../src/replica/drains.js';
 import { createFaults } from '../../src/replica/faults-setup.js';
+import { levelRejection } from '../../src/replica/level-gate.js';
 import type { Alarm, AlarmKind } from '../../src/replica/monitor/alarms.js';
 import { type MemoryQuotaUsage, Quota } from '../../src/replica/monitor/quota.js';
 import { WriteStages } from '../../src/replica/monitor/stages.js';
@@ -48,7 +49,6 @@ import { StoredHistory } from '../../src/replica/watch/history.js';
 import { Hub } from '../../src/replica/watch/hub.js';
 import { Subscribers } from '../../src/replica/watch/subscribers.js';
 import type { CommandQueue } from '../../src/replica/writes/command-queue.js';
-import { levelRejection } from '../../src/replica/writes/level-gate.js';
 import { QuotaGate } from '../../src/replica/writes/quota-gate.js';
 import { rejectUnlessRetry } from '../../src/replica/writes/quota-rejection.js';
 import type { Snapshot } from '../../src/storage/store.js';
@@ -109,6 +109,7 @@ export class FakeReplica implements Replica {
   readonly membersHash: number = 0;
   readonly eraId: number = 0;
   isBehind = false;
+  isBelowMinLevel = false;
   isCurrent = true;
   readonly recency = new FakeRecency(this, () => this.hasQuorum);
   /** All requested membership changes. `onChange` decides their outcome. */
@@ -124,7 +125,6 @@ export class FakeReplica implements Replica {
     memberId: this.memberId,
     incarnation,
     transport: { isConnected: () => false, send: () => {} },
-    level: () => this.machine.level,
     clock: { now: () => performance.now(), wall: Date.now },
   });
   /** Every command that a protocol submitted, in order. */
@@ -291,6 +291,14 @@ export class FakeReplica implements Replica {
     const caller = new PendingRequest(this.callers, deadlineMs, done, () => done(undefined));
     this.schedule();
     return caller;
+  }
+
+  readBarrierAtAnyLevel(deadlineMs: number, done: (error: QuorateError | undefined) => void): RequestHandle {
+    return this.readBarrier(deadlineMs, done);
+  }
+
+  get lacksData(): boolean {
+    return this.isBehind && !this.isBelowMinLevel;
   }
 
   waitForRevision(

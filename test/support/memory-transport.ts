@@ -2,7 +2,7 @@
 import { setMaxListeners } from 'node:events';
 import { assert } from '../../src/base/assert.js';
 import type { MemberId, Term } from '../../src/base/ids.js';
-import { since } from '../../src/base/levels.js';
+import { MIN_LEVEL } from '../../src/base/levels.js';
 import type { SnapshotMeta } from '../../src/core/raft/types.js';
 import type {
   PeerAddress,
@@ -135,7 +135,7 @@ export class MemoryTransport implements Transport {
   private readonly streams = new Map<MemberId, { readonly to: MemoryTransport; readonly standing: PeerStatus }>();
   /** @internal Running peers that are disconnected because of incompatible feature levels. */
   readonly left = new Set<MemoryTransport>();
-  private level: number = since.first;
+  private level = MIN_LEVEL;
   private readonly leaving = new AbortController();
   private readonly peers: Set<MemberId>;
   private readonly removed = new Set<MemberId>();

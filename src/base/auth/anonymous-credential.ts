@@ -1,5 +1,5 @@
 /**
  * The `Authorization` header that an agent sends for a caller without credentials. Without it, the agent's client
- * certificate would identify the caller. Older members reject it as an invalid token.
+ * certificate would identify the caller.
  */
 export const anonymousCredential = 'Anonymous';

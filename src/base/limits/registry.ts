@@ -68,7 +68,7 @@ export const registryLimits = {
   agentLeaveMs: 10_000,
   /** How long another member's report about its subscribers stays valid. */
   drainResponseMs: 1_000,
-  /** Default and maximum time that a drain waits for subscribers, and the interval at which it polls older members. */
+  /** Default and maximum time that a drain waits for subscribers, and the interval at which it checks on them. */
   drainWaitMs: 30_000,
   maxDrainWaitMs: 600_000,
   drainPollMs: 50,

@@ -168,9 +168,7 @@ export interface Heartbeat extends Addressed {
   readonly commit: Index;
   /** The latest ReadIndex round, or 0 for none. A reply confirms this round and all earlier ones. */
   readonly readRound: number;
-  /**
-   * The highest committed index persisted on every member, including learners. 0 if unknown or the leader runs 0.1.0.
-   */
+  /** The highest committed index persisted on every member, including learners. 0 if unknown. */
   readonly replicated: Index;
 }
 export interface HeartbeatReply extends Addressed {

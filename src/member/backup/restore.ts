@@ -3,8 +3,8 @@
  * membership from the settings. The cluster may keep its name, and with it its CA and IDs. A restore ID keeps the old
  * members out (replica/transport/handshake.ts).
  *
- * Hosts may restore separately, so the state must not depend on a clock. The first leader chooses the new
- * era's ID and skips the revisions (core/machine/era.ts).
+ * Hosts may restore separately, so the state must not depend on a clock. The first leader raises the feature
+ * level, chooses the new era's ID and skips the revisions (core/machine/era.ts).
  */
 
 import { createHash, randomBytes } from 'node:crypto';
@@ -12,7 +12,6 @@ import { readdir, rm, rmdir } from 'node:fs/promises';
 import path from 'node:path';
 import { ExitCode, FatalError } from '../../base/errors.js';
 import { type LeaseId, term as termOf } from '../../base/ids.js';
-import { since } from '../../base/levels.js';
 import { makeDirectory } from '../../base/system/make-directory.js';
 import { renamePath } from '../../base/system/platform.js';
 import { syncDirectory } from '../../base/system/sync-directory.js';
@@ -101,14 +100,11 @@ export async function restoreSnapshot({
   });
   if (isDrill) assertNewClusterName(file, summary, settings);
   if (summary.memoryBytes > maxBytes) throw tooLargeError(file, summary.memoryBytes, maxBytes);
-  // The era starts before the cluster raises its feature level, and at a lower one it would hold no scheduled change.
-  const neededLevel = revived.result.proposals.length > 0 ? since.heldProposals : since.restoreInPlace;
-  const level = Math.max(summary.state.level, neededLevel);
   // Hosts that restore separately must arrive at the same ID.
   const seed =
     selected.length < settings.members.length ? `${summary.sha256}/${attempt}` : randomBytes(16).toString('hex');
   const start = {
-    state: { ...summary.state, level, versions: summary.versions, membership: initialMembership(settings) },
+    state: { ...summary.state, versions: summary.versions, membership: initialMembership(settings) },
     era: restoredEra(era, restoreIdOf(seed), isDrill),
     leases: summary.missingLeases,
   };

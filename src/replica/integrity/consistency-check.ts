@@ -1,7 +1,8 @@
 /**
  * Detects divergence between members. The leader picks a log index, and each member responds with the running hash of
  * its applied changes once it has applied that index. The leader's conclusion (differences.ts) is sent to all members
- * with the next query. Version 0.1.0 ignores the query, so such members are compared only after an upgrade.
+ * with the next query.
+ *
  * The leader picks the last index in its log, which no member has passed yet. Each member can therefore read its disk
  * exactly as of that entry.
  */

@@ -1,10 +1,11 @@
 /**
- * Raises the cluster's feature level (base/levels.ts) once all members, including learners, support a higher one. The
- * same log entry starts the cluster's era, so a new or restored cluster has one before its first write.
+ * Raises the cluster's feature level (base/levels.ts): to the minimum as a leader takes office, and further once all
+ * members, including learners, support a higher one. The same log entry starts the cluster's era, so a new or restored
+ * cluster has one before its first write.
  */
 
 import type { MemberId } from '../../base/ids.js';
-import { KNOWN_LEVEL, since } from '../../base/levels.js';
+import { KNOWN_LEVEL, MIN_LEVEL } from '../../base/levels.js';
 import { newEraId } from '../../base/lineage.js';
 import type { StateMachine } from '../../core/machine/state-machine.js';
 import { wasLossAccepted } from '../../core/raft/accepted-loss.js';
@@ -24,11 +25,12 @@ interface Seen {
 }
 
 export class LevelUpgrade {
+  private readonly minLevel: number;
   private readonly ownLevel: number;
   private readonly waitMs: number;
   /** The feature level that each member supports, and since when. An offline member keeps its last known level. */
   private readonly seen = new Map<MemberId, Seen>();
-  /** On the leader, the highest feature level in its log, whether committed or not. */
+  /** On the leader, the highest feature level in its log, whether committed or not. On any other member, 0. */
   private inLog = 0;
   /** On the leader, true if its log has started an era, and no data has been lost since. */
   private isEraInLog = false;
@@ -42,7 +44,8 @@ export class LevelUpgrade {
     private readonly options: ReplicaOptions,
     private readonly nameOf: (member: MemberId) => string | undefined,
   ) {
-    const { knownLevel = KNOWN_LEVEL, bounds = replicaBounds } = options;
+    const { minLevel = MIN_LEVEL, knownLevel = KNOWN_LEVEL, bounds = replicaBounds } = options;
+    this.minLevel = minLevel;
     this.ownLevel = knownLevel;
     this.waitMs = bounds.levelWaitMs;
   }
@@ -78,7 +81,7 @@ export class LevelUpgrade {
    * another leader.
    */
   announce({ level }: StateMachine): void {
-    const announced = Math.max(level, this.inLog);
+    const announced = Math.max(level, this.inLog, this.minLevel);
     if (announced === this.announced) return;
     this.announced = announced;
     this.options.transport.setLevel(announced);
@@ -86,14 +89,19 @@ export class LevelUpgrade {
 
   /** Checks whether the level can be raised. Called on ticks and when a peer connects. */
   run(raft: Raft, machine: StateMachine, now: number): void {
-    if (this.needsEra(this.inLog)) this.append(raft, this.inLog);
-    if (machine.level >= this.ownLevel) return;
+    const due = machine.level < this.ownLevel ? this.dueLevel(raft, now) : 0;
+    if (this.inLog === 0) return;
+    if (due > this.inLog) this.raise(raft, machine, due);
+    else if (!this.isEraInLog) this.append(raft, this.inLog);
+  }
+
+  /** Every peer that can connect supports the minimum level, so no member has to be asked about that one. */
+  private dueLevel(raft: Raft, now: number): number {
     const members = allMembers(raft.status().membership);
     for (const id of members) this.observe(id, now);
-    if (raft.status().role !== 'leader') return;
     const versions = members.map((id) => this.versionOf(id));
-    const due = Math.max(lowest(versions, 'format'), this.isStable(members, now) ? lowest(versions, 'maxLevel') : 0);
-    if (due > this.inLog) this.raise(raft, machine, due);
+    const supported = this.isStable(members, now) ? lowest(versions, 'maxLevel') : 0;
+    return Math.max(this.minLevel, lowest(versions, 'format'), supported);
   }
 
   /** Handles a request to raise the feature level. */
@@ -117,22 +125,15 @@ export class LevelUpgrade {
   private raise(raft: Raft, machine: StateMachine, level: number): number | undefined {
     const index = this.append(raft, level);
     if (index === undefined) return undefined;
-    this.options.log.info(
-      { from: machine.level, to: level },
-      'all members support a higher feature level; upgrading the cluster',
-    );
+    this.options.log.info({ from: machine.level, to: level }, "raising the cluster's feature level");
     this.inLog = level;
     this.announce(machine);
     return index;
   }
 
-  private needsEra(level: number): boolean {
-    return level >= since.eras && !this.isEraInLog;
-  }
-
   private append(raft: Raft, level: number): number | undefined {
     const { random, scheduler } = this.options;
-    const era = this.needsEra(level) && {
+    const era = !this.isEraInLog && {
       timelineId: newEraId(this.parentId, random),
       wallMs: Math.floor(scheduler.wall()),
       followsLoss: this.followsLoss,

@@ -1,7 +1,6 @@
 /** Tracks the memory, disk and clock of this member and its peers, and from those, which members are in service. */
 import type { Boundary } from '../../base/faults.js';
 import type { MemberId } from '../../base/ids.js';
-import { since } from '../../base/levels.js';
 import { largestConsumerText } from '../../core/machine/quotas/consumers.js';
 import type { StateMachine } from '../../core/machine/state-machine.js';
 import type { Consensus } from '../consensus.js';
@@ -56,7 +55,6 @@ export class Monitors {
     if (options.comparesClocks) this.clocks = new WallClocks(self, options, peers, alarms);
     this.quota = new Quota(self, { log, wall: () => this.wallMs(), maxBytes }, quotaBytes, alarms, nameOf);
     this.reports = new StatusReports(options, {
-      level: () => machine().level,
       appliedIndex: () => machine().appliedIndex,
       membership: () => consensus.status.membership,
       members: () => peers.list,
@@ -112,11 +110,6 @@ export class Monitors {
     return this.reports.needsOwnDisk;
   }
 
-  /** True if a connected peer is too old to read reports, and so leaves work to this member whatever its fitness. */
-  get hasPeerWithoutReports(): boolean {
-    return this.deps.peers.list.some(({ id }) => this.isWithoutReports(id));
-  }
-
   hasSteppedAside(member = this.options.identity.memberId): boolean {
     return (this.reports.fitnessOf(member)?.servingState ?? 'serving') !== 'serving';
   }
@@ -139,7 +132,7 @@ export class Monitors {
     return this.reports.couldCommit(member);
   }
 
-  /** Reports alone do not suffice: a starved member sends them late, and older versions send none. */
+  /** Reports alone do not suffice, because a starved member sends them late. */
   hearsFrom(member: MemberId): boolean {
     if (!this.deps.reaches(member)) return false;
     if (this.reports.fitnessOf(member)) return true;
@@ -154,7 +147,6 @@ export class Monitors {
    * A connection alone does not show that, because the peer may be catching up, or cut off from the leader.
    */
   isActivePeer(peer: MemberId): boolean {
-    if (this.isWithoutReports(peer)) return true;
     const fitness = this.options.transport.statusOf(peer) && this.reports.fitnessOf(peer);
     return fitness?.isActive === true && fitness.takesWork;
   }
@@ -219,11 +211,6 @@ export class Monitors {
     this.recency.onReport(data.appliedIndex);
     this.diskSpace.record(message.from, disk);
     return servingState;
-  }
-
-  private isWithoutReports(peer: MemberId): boolean {
-    const status = this.options.transport.statusOf(peer);
-    return status !== undefined && status.maxLevel < since.stepAside;
   }
 
   private updateQuota(): void {

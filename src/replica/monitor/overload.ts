@@ -2,7 +2,7 @@
  * Tracks which members cannot keep up with new connections, and raises the `overload` alarm.
  *
  * Keep-alives of reconnecting clients then wait in a listen backlog, where no member sees them. The leader has their
- * leases extended (core/machine/leases/extension.ts). Older versions skip these messages, so they need no feature level.
+ * leases extended (core/machine/leases/extension.ts).
  */
 import type { MemberId } from '../../base/ids.js';
 import type { Transport } from '../transport/transport.js';

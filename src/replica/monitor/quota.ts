@@ -115,7 +115,7 @@ export class Quota {
     return this.quotas.get(this.self);
   }
 
-  /** Records a peer's quota; version 0.1.0 reports none. */
+  /** Records a peer's quota, if it has one. */
   onConnected(member: MemberId, quota: number | undefined): void {
     if (quota === undefined) this.quotas.delete(member);
     else this.quotas.set(member, quota);

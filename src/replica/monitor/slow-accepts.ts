@@ -1,8 +1,6 @@
 /** Decides whether waiting connections are an overload (overload.ts) or only a backlog (listen-backlogs.ts). */
-import { since } from '../../base/levels.js';
 import { LEASE_EXTENSION } from '../../core/machine/bounds.js';
 import type { Command } from '../../core/machine/commands/all.js';
-import type { StateMachine } from '../../core/machine/state-machine.js';
 import type { OverloadMessage } from '../transport/transport.js';
 import type { ListenBacklogs } from './listen-backlogs.js';
 import type { Overload } from './overload.js';
@@ -15,7 +13,6 @@ const stormLeases = 32;
 interface Dependencies {
   readonly overload: Pick<Overload, 'report' | 'onReport' | 'calmMs'>;
   readonly backlogs: Pick<ListenBacklogs, 'report' | 'onReport' | 'hasOwn' | 'isOnlyHere'>;
-  machine(): Pick<StateMachine, 'level' | 'appliedIndex'>;
   now(): number;
 }
 
@@ -41,20 +38,14 @@ export class SlowAccepts {
     const hasLeaseClients = this.firstLeaseAt <= sinceMs || this.leases >= stormLeases;
     // Otherwise these clients may have found no other member, or be coming from an overloaded one.
     const areServedElsewhere = backlogs.isOnlyHere && overload.calmMs(now()) >= LEASE_EXTENSION.reconnectMs;
-    if (hasLeaseClients || !areServedElsewhere || this.isOlderLevel || now() - sinceMs >= maxWaitMs) overload.report();
+    if (hasLeaseClients || !areServedElsewhere || now() - sinceMs >= maxWaitMs) overload.report();
     else backlogs.report(sinceMs);
   }
 
   onMessage({ from, token: waitMs, isResponse: isBacklog }: OverloadMessage): void {
     const { overload, backlogs } = this.deps;
-    if (!isBacklog || this.isOlderLevel) overload.onReport(from);
-    else backlogs.onReport(from, waitMs || undefined);
-  }
-
-  /** A member with an empty disk does not know the feature level, and leaves that decision to its peers. */
-  private get isOlderLevel(): boolean {
-    const { appliedIndex, level } = this.deps.machine();
-    return appliedIndex > 0 && level < since.backlogWaits;
+    if (isBacklog) backlogs.onReport(from, waitMs || undefined);
+    else overload.onReport(from);
   }
 }
 

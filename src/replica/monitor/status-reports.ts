@@ -1,9 +1,5 @@
-/**
- * Exchanges each member's fitness with the others, and derives from it which members the quorum can do without.
- * Older versions read only the disk fields of a report, so reports need no feature level.
- */
+/** Exchanges each member's fitness with the others, and derives from it which members the quorum can do without. */
 import type { MemberId } from '../../base/ids.js';
-import { since } from '../../base/levels.js';
 import { limits } from '../../base/limits.js';
 import { isVoter } from '../../core/raft/membership.js';
 import { isQuorum, majority } from '../../core/raft/quorum.js';
@@ -79,7 +75,6 @@ interface MemberReportsOptions {
 }
 
 interface Cluster {
-  level(): number;
   appliedIndex(): number;
   membership(): Membership;
   members(): readonly { readonly id: MemberId }[];
@@ -106,11 +101,6 @@ export class StatusReports {
   ) {
     this.self = options.identity.memberId;
     this.ttlMs = Math.max(minTtlMs, 2 * options.electionTicks * options.tickMs);
-  }
-
-  /** False at feature levels where a member that runs out of space restricts the whole cluster. */
-  get allowsSteppingAside(): boolean {
-    return this.cluster.level() >= since.stepAside;
   }
 
   /** The most recent size of the data that a peer has reported. */
@@ -167,7 +157,6 @@ export class StatusReports {
 
   /** True if the quorum depends on this member's disk even while that is low on space. */
   get needsOwnDisk(): boolean {
-    if (!this.allowsSteppingAside) return true;
     return !this.othersSuffice((id) => this.clock - (this.roomyAt.get(id) ?? 0) < restartMs);
   }
 
@@ -176,13 +165,12 @@ export class StatusReports {
    * Weaker members step aside when they run out.
    */
   bottleneck(capacityOf: (member: MemberId) => number): MemberId | undefined {
-    const weakestFirst = (ids: readonly MemberId[]): MemberId[] =>
-      ids.toSorted((a, b) => (capacityOf(a) === capacityOf(b) ? 0 : capacityOf(a) - capacityOf(b)));
-    if (!this.allowsSteppingAside) return weakestFirst(this.cluster.members().map(({ id }) => id))[0];
     const { voters } = this.cluster.membership();
     const active = voters.filter((id) => this.fitnessOf(id)?.isActive);
     const needed = majority(voters.length);
-    const ranked = weakestFirst(active.length >= needed ? active : voters);
+    const ranked = (active.length >= needed ? active : voters).toSorted((a, b) =>
+      capacityOf(a) === capacityOf(b) ? 0 : capacityOf(a) - capacityOf(b),
+    );
     const weakest = ranked.at(-needed);
     // Among equals, name the first, so that alarms do not move between members.
     return weakest && ranked.find((id) => capacityOf(id) === capacityOf(weakest));
@@ -252,7 +240,6 @@ function encode(
   { disk, data, servingState, shortage, isActive, takesWork, isStalled }: StatusReport,
   links: Links,
 ): Uint8Array {
-  // Older versions read only `active`, and must take over the health checks of a member that is not current.
   const activity = { active: isActive && takesWork, activeButBehind: isActive && !takesWork };
   const fitness = {
     servingState: servingStates.indexOf(servingState),

@@ -84,11 +84,9 @@ export class StepAside implements MemberFitness {
     const { servingState, shortage, isActive, takesWork, isStalled } = this;
     const reachesLeader = status.leader !== undefined && this.parts.reaches(status.leader);
     if (reachesLeader || this.leaderSeenAt === undefined) this.leaderSeenAt = now;
-    if (reports.allowsSteppingAside) {
-      const lacking = this.currentShortage();
-      this.enter(this.nextServingState(lacking, status, isIdle, now), now);
-      if (lacking || this.servingState === 'serving') this.shortage = lacking;
-    }
+    const lacking = this.currentShortage();
+    this.enter(this.nextServingState(lacking, status, isIdle, now), now);
+    if (lacking || this.servingState === 'serving') this.shortage = lacking;
     const followsLeader = now - this.leaderSeenAt < leaderlessElections * this.electionMs && !this.parts.isLagging();
     this.isStalled = stall.isStalled;
     this.isActive = this.servingState === 'serving' && !status.recovering && !this.isStalled && followsLeader;

@@ -7,7 +7,6 @@
  * never wrong.
  */
 import type { MemberId } from '../../base/ids.js';
-import { since } from '../../base/levels.js';
 import { limits } from '../../base/limits.js';
 import { WallClock } from '../../wire/proto/gen/internal.js';
 import type { ReplicaOptions } from '../options.js';
@@ -16,7 +15,7 @@ import type { MemberInfo } from '../types.js';
 import type { Alarm, Alarms } from './alarms.js';
 
 interface WallClocksOptions {
-  readonly transport: Pick<Transport, 'send' | 'statusOf'>;
+  readonly transport: Pick<Transport, 'send'>;
   readonly scheduler: Pick<ReplicaOptions['scheduler'], 'now' | 'wall'>;
 }
 
@@ -95,11 +94,6 @@ export class WallClocks {
 
   private query(to: MemberId): void {
     const { transport, scheduler } = this.options;
-    // Version 0.1.0 does not support clock queries.
-    if ((transport.statusOf(to)?.maxLevel ?? since.first) === since.first) {
-      this.readings.delete(to);
-      return;
-    }
     const token = Math.floor(scheduler.now());
     transport.send({ kind: 'clock', from: this.self, to, token, isResponse: false, data: new Uint8Array() });
   }

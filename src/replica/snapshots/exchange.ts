@@ -74,7 +74,7 @@ export class SnapshotExchange {
     });
   }
 
-  /** The handshake cannot tell for a sender that runs a version before 0.9.0. */
+  /** The handshake cannot always tell, because the data of early releases has neither a history ID nor a lineage. */
   private isOwnHistory({ from, meta }: IncomingSnapshot, era: Era): boolean {
     if (mayInstall(this.deps.consensus.history.current, committedHistory(meta.membership, era))) return true;
     const peer = this.deps.nameOf(from);

@@ -4,7 +4,7 @@
 
 import { assert } from '../../base/assert.js';
 import type { ClusterId, MemberId, Term } from '../../base/ids.js';
-import { since } from '../../base/levels.js';
+import { MIN_LEVEL } from '../../base/levels.js';
 import type { Log } from '../../base/log.js';
 import { parseAddress } from '../../base/settings/address.js';
 import type { SnapshotMeta } from '../../core/raft/types.js';
@@ -59,7 +59,6 @@ export interface GrpcTransportOptions {
 
 export interface OtherMember {
   readonly id: MemberId;
-  /** Both are undefined if it runs a version before 0.9.0. */
   readonly history: ClusterHistory | undefined;
   readonly summary: Summary | undefined;
 }
@@ -80,7 +79,7 @@ export class GrpcTransport implements Transport {
   private readonly restore: RestoreFence;
   /** The restore ID of each such peer. Undefined if its version does not report it. */
   private readonly supersededBy = new Map<MemberId, number | undefined>();
-  private level: number = since.first;
+  private level = MIN_LEVEL;
 
   constructor(private readonly options: GrpcTransportOptions) {
     this.bootstrap = new BootstrapGate(this.links, options.peerStatus, options.log);
@@ -197,7 +196,7 @@ export class GrpcTransport implements Transport {
   }
 
   private onRefused(id: MemberId, { cause, status, summary }: RejectionDetails, handlers: TransportHandlers): void {
-    const history = status?.history;
+    const history = status.history;
     const own = this.options.peerStatus().history;
     if (isCommitted(history) && !isCommitted(own) && !mayExchange(own, history)) handlers.onOtherHistory?.();
     else if (cause === 'history' || cause === 'restore') this.options.onOtherCluster?.({ id, history, summary });

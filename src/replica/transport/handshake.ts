@@ -1,6 +1,6 @@
 /** The peer handshake, which is sent as call metadata, and the receiver's decision whether to accept it. */
 import type { ClusterId, MemberId } from '../../base/ids.js';
-import { since } from '../../base/levels.js';
+import { FIRST_LEVEL, MIN_LEVEL } from '../../base/levels.js';
 import { twoClustersGuide } from '../../base/text/history-advice.js';
 import type { Metadata } from '../../net/grpc/call.js';
 import {
@@ -16,7 +16,7 @@ import { parseSummary, type Summary, summaryMetadata } from './summary.js';
 import type { PeerStatus } from './transport.js';
 
 export interface Handshake extends PeerStatus {
-  /** The cluster's feature level as the sender knows it. Version 0.1.0 rejects any value other than 1. */
+  /** The feature level that the sender requires: the cluster's as far as it knows, and at least its minimum. */
   readonly level: number;
   readonly clusterId: ClusterId;
   /** Set in a cluster that was restored from a backup. See Era.restoreId. */
@@ -86,10 +86,7 @@ const QUOTA = 'quorate-quota';
 const REMOVED = 'quorate-removed';
 const DUPLICATE = 'quorate-duplicate';
 const LAST_RUN = 'quorate-last-run';
-/**
- * A restored member sends its cluster ID here, and its restore ID in the cluster ID's place. That makes it a stranger
- * even to versions that do not know restore IDs.
- */
+/** A restored member sends its cluster ID here, and its restore ID in the cluster ID's place. */
 const RESTORED_CLUSTER = 'quorate-restored-cluster';
 const SUPERSEDED = 'quorate-superseded';
 const HISTORY = 'quorate-history';
@@ -150,11 +147,10 @@ export function statusMetadata(status: PeerStatus): SentMetadata {
   return { ...flags, ...versions, ...optional };
 }
 
-/** Version 0.1.0 sends only the `quorate-founded` flag. */
 export function parsePeerStatus(metadata: Metadata): PeerStatus {
   const levelIn = (name: string): number => {
     const [text] = metadata.get(name);
-    return typeof text === 'string' && /^\d{1,9}$/.test(text) ? Number(text) : since.first;
+    return typeof text === 'string' && /^\d{1,9}$/.test(text) ? Number(text) : FIRST_LEVEL;
   };
   const [quota] = metadata.get(QUOTA);
   const history = parseHistory(metadata.get(HISTORY)[0]);
@@ -171,13 +167,12 @@ export function parsePeerStatus(metadata: Metadata): PeerStatus {
 /** The receiver's own state, which it sends when it rejects a member of a cluster with the same name. */
 export interface RejectionDetails {
   readonly cause: string;
-  /** Undefined from versions before 0.9.0. */
-  readonly status?: PeerStatus | undefined;
+  readonly status: PeerStatus;
   readonly summary?: Summary | undefined;
 }
 
 export function rejectionMetadata({ cause, status, summary }: RejectionDetails): Record<string, Buffer> {
-  const texts = { [CAUSE]: cause, ...(status && statusMetadata(status)), ...summaryMetadata(summary) };
+  const texts = { [CAUSE]: cause, ...statusMetadata(status), ...summaryMetadata(summary) };
   return Object.fromEntries(Object.entries(texts).map(([name, text]) => [name, Buffer.from(text)]));
 }
 
@@ -185,18 +180,10 @@ export function rejectionMetadata({ cause, status, summary }: RejectionDetails):
 export const loadingCause = 'loading';
 export const loadingMetadata = { [CAUSE]: Buffer.from(loadingCause), [FOUNDED]: Buffer.from('1') };
 
-/** Versions before 0.9.0 send only a message. */
-const releasedCauses = [
-  ['sender', 'is not in the cluster as member'],
-  ['sender', 'is not in the membership known to member'],
-  ['restore', 'only one of these two members has data from that restore'],
-] as const;
-
-export function parseRejection(metadata: Metadata, message: string): RejectionDetails | undefined {
+export function parseRejection(metadata: Metadata): RejectionDetails | undefined {
   const [cause] = metadata.get(CAUSE);
-  if (typeof cause === 'string') return { cause, status: parsePeerStatus(metadata), summary: parseSummary(metadata) };
-  const released = releasedCauses.find(([, wording]) => message.includes(wording));
-  return released && { cause: released[0] };
+  if (typeof cause !== 'string') return undefined;
+  return { cause, status: parsePeerStatus(metadata), summary: parseSummary(metadata) };
 }
 
 /** Sent when rejecting a removed member, to tell it to stop. */
@@ -287,6 +274,8 @@ function mismatchOf(offered: Handshake, own: HandshakeReceiver): HandshakeReject
 
 /** The message for a member whose version does not support the cluster's feature level. */
 export function tooOldMessage(name: string, supportedLevel: number, level: number): string {
+  if (supportedLevel < MIN_LEVEL)
+    return `${name} runs a version of Quorate that supports only feature level ${supportedLevel}, and cannot work beside one that needs level ${MIN_LEVEL}: stop all members, upgrade them, and start them again`;
   return `the cluster is at feature level ${level}, but ${name} runs a version of Quorate that supports only feature level ${supportedLevel}: upgrade ${name}`;
 }
 

@@ -5,7 +5,7 @@
  */
 import { assert, unreachable } from '../../base/assert.js';
 import { index, type MemberId, term } from '../../base/ids.js';
-import { KNOWN_LEVEL, since } from '../../base/levels.js';
+import { KNOWN_LEVEL } from '../../base/levels.js';
 import { type Entry, entryKinds } from '../../core/raft/types.js';
 import { DecodeError } from '../../wire/proto/decode-error.js';
 import { Level } from '../../wire/proto/gen/internal.js';
@@ -309,7 +309,7 @@ function readEntry(reader: Reader, end: number): Entry {
   const known = entryKinds[kind];
   if (known === undefined) throw new DecodeError(`an entry has the unknown kind ${kind}`);
   // A member must not append an entry that it could not apply.
-  const level = known === 'level' ? Level.decode(data).level : since.first;
+  const level = known === 'level' ? Level.decode(data).level : 0;
   if (level > KNOWN_LEVEL)
     throw new DecodeError(
       `an entry raises the feature level to ${level}, but this version supports only ${KNOWN_LEVEL}`,

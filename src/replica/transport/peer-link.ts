@@ -2,7 +2,6 @@ import type { Socket } from 'node:net';
 import { present } from '../../base/assert.js';
 import { ExponentialDelay } from '../../base/async/backoff.js';
 import type { MemberId } from '../../base/ids.js';
-import { since } from '../../base/levels.js';
 import type { Log } from '../../base/log.js';
 import type { Random } from '../../base/random.js';
 import { type Address, parseAddress } from '../../base/settings/address.js';
@@ -154,7 +153,7 @@ export class PeerLink {
 
   /** Sends this member's history if it has changed, ahead of any message that depends on it. */
   tellHistory(): void {
-    if (!this.status || this.status.maxLevel < since.oneHistory) return;
+    if (!this.status) return;
     const { from, to, history } = this.handshake();
     const text = historyText(history);
     if (text === this.toldHistory) return;
@@ -299,7 +298,7 @@ export class PeerLink {
       this.loss = 'untold';
       this.delay.reset(FIRST_DELAY_AFTER_LOSS_MS);
     }
-    const refusal = end && parseRejection(end.metadata, end.details);
+    const refusal = end && parseRejection(end.metadata);
     this.isRefused = refusal?.cause === loadingCause;
     if (refusal) {
       this.refusal = refusal;

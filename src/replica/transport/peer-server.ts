@@ -4,7 +4,6 @@ import { TLSSocket } from 'node:tls';
 import { present } from '../../base/assert.js';
 import { asBuffer } from '../../base/bytes.js';
 import type { ClusterId, MemberId } from '../../base/ids.js';
-import { since } from '../../base/levels.js';
 import { limits } from '../../base/limits.js';
 import type { Log } from '../../base/log.js';
 import { parseAddress } from '../../base/settings/address.js';
@@ -223,8 +222,7 @@ export class PeerServer {
     const older = this.incoming.get(from);
     const isSecond = older && older.incarnation !== incarnation && older.address !== address;
     // A member with data stops only for a duplicate that is known to share its history.
-    const isUnproven =
-      isSecond && isCommitted(handshake.history) && older.maxLevel >= since.oneHistory && !isCommitted(older.history);
+    const isUnproven = isSecond && isCommitted(handshake.history) && !isCommitted(older.history);
     if (older && (isUnproven || !mayExchange(older.history, handshake.history))) {
       call.end({ code: UNAVAILABLE, details: 'another member is connected under the same name' });
       return ignoreRequests;

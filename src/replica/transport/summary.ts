@@ -14,7 +14,6 @@ export interface Summary {
   readonly revision: number;
   readonly hasQuorum: boolean;
   readonly isRestored: boolean;
-  /** Version 0.9.0 sends neither this, nor `memberIds` and `learners`. */
   readonly restoreId?: number | undefined;
 }
 

@@ -45,8 +45,7 @@ export interface StatusReportMessage extends Omit<ChangeMessage, 'kind'> {
 }
 /**
  * Reports that the sender is overloaded, and has no response. If `isResponse` is set, it reports only a backlog
- * (monitor/listen-backlogs.ts): the token is the longest wait in milliseconds, or 0 at the end. Versions before 0.8.0
- * take either for an overload.
+ * (monitor/listen-backlogs.ts): the token is the longest wait in milliseconds, or 0 at the end.
  */
 export interface OverloadMessage extends Omit<ChangeMessage, 'kind'> {
   readonly kind: 'overload';
@@ -88,13 +87,13 @@ export interface PeerStatus {
   readonly bootstrapped: boolean;
   /** True if the member has lost data and not recovered yet. It does not vote or count toward a quorum. */
   readonly recovering: boolean;
-  /** Undefined if the member has no log and no leader, or runs a version before 0.9.0. */
+  /** Undefined if the member has no log and no leader. */
   readonly history?: ClusterHistory | undefined;
   /** The highest feature level that the member's version supports (base/levels.ts). */
   readonly maxLevel: number;
   /** The feature level required to open the member's data directory. */
   readonly format: number;
-  /** The member's memory quota (replica/monitor/quota.ts). Version 0.1.0 does not report it. */
+  /** The member's memory quota (replica/monitor/quota.ts). */
   readonly quota?: number | undefined;
 }
 

@@ -25,8 +25,6 @@ interface AppliedState {
 }
 
 export class ClusterClock {
-  /** The speed relative to real time, at most 1. */
-  speed = 1;
   private last = 0;
   private lastAt = 0;
 
@@ -56,12 +54,12 @@ export class ClusterClock {
     const stamp = this.peek(now, applied);
     const elapsed = this.elapsed(now);
     // Carry over the elapsed fraction of a millisecond, or the cluster clock would run slow on a busy leader.
-    this.lastAt = stamp === this.last + elapsed ? this.lastAt + elapsed / this.speed : now;
+    this.lastAt = stamp === this.last + elapsed ? this.lastAt + elapsed : now;
     this.last = stamp;
     return stamp;
   }
 
   private elapsed(now: number): number {
-    return Math.floor((now - this.lastAt) * this.speed);
+    return Math.floor(now - this.lastAt);
   }
 }

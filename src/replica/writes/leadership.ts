@@ -1,6 +1,5 @@
 /** The leader's write path: appends commands to the log, timestamped with the cluster clock. */
 import { type ClusterTime, clusterTime, type Index, type MemberId } from '../../base/ids.js';
-import { since } from '../../base/levels.js';
 import type { OverloadNotice } from '../../core/machine/batch.js';
 import { LEASE_EXTENSION } from '../../core/machine/bounds.js';
 import type { StateMachine } from '../../core/machine/state-machine.js';
@@ -14,9 +13,6 @@ import { AppendQueue } from './append-queue.js';
 import { ClusterClock } from './cluster-clock.js';
 import { PartitionWatch } from './partition-watch.js';
 import { SteadyMembers } from './steady-members.js';
-
-/** Cluster time never stops, so dead instances are removed even if an overload lasts. */
-const slowClockSpeed = 0.1;
 
 interface Proposed {
   /** Index of the last entry. */
@@ -84,9 +80,6 @@ export class Leadership {
 
   /** @param serving the members that are serving their clients */
   tick(serving: readonly MemberId[], machine: StateMachine, now: number): void {
-    // At older feature levels, slowing the clock for all leases is the only way to extend any.
-    const isSlowed = machine.level < since.leaseExtension && this.overload.calmMs(now) === 0;
-    this.clock.speed = isSlowed ? slowClockSpeed : 1;
     this.steady.update(serving, this.clock.peek(now, machine));
   }
 
@@ -156,14 +149,14 @@ export class Leadership {
 
   private encode(runs: readonly EncodedRun[], machine: StateMachine, now: number): Uint8Array {
     const stamp = this.clock.stamp(now, machine);
-    const isPartitioned = machine.level >= since.partitionHolds && this.partition.isPartitioned(now);
-    return encodeBatch(stamp, Math.floor(this.wall()), runs, this.overloadNotice(machine, stamp, now), isPartitioned);
+    const isPartitioned = this.partition.isPartitioned(now);
+    return encodeBatch(stamp, Math.floor(this.wall()), runs, this.overloadNotice(stamp, now), isPartitioned);
   }
 
-  private overloadNotice({ level }: StateMachine, stamp: ClusterTime, now: number): OverloadNotice | undefined {
+  private overloadNotice(stamp: ClusterTime, now: number): OverloadNotice | undefined {
     const calmMs = this.overload.calmMs(now);
-    const isRecent = calmMs < LEASE_EXTENSION.reconnectMs && level >= since.leaseExtension;
-    const waitMs = level >= since.backlogWaits ? this.backlogs.longestWaitMs(now) : undefined;
+    const isRecent = calmMs < LEASE_EXTENSION.reconnectMs;
+    const waitMs = this.backlogs.longestWaitMs(now);
     if (!isRecent && waitMs === undefined) return undefined;
     return {
       lastAt: clusterTime(isRecent ? Math.max(0, stamp - Math.floor(calmMs)) : 0),

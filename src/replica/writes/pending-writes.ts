@@ -270,7 +270,7 @@ export class PendingWrites {
     }
   }
 
-  /** Fails all commands when the member stops. */
+  /** Fails all commands, as when the member stops. */
   failAll(error: QuorateError): void {
     for (const pending of [...this.pending, ...(this.held ? [this.held] : []), ...this.fairQueue]) {
       const { done } = pending;

@@ -7,10 +7,9 @@
  */
 import type { QuorateError } from '../../base/errors.js';
 import { ANONYMOUS, MEMBER, type Principal } from '../../base/ids.js';
-import { since } from '../../base/levels.js';
 import type { Command } from '../../core/machine/commands/all.js';
 import type { BulkCommand, BulkOperation } from '../../core/machine/commands/bulk.js';
-import { failure, forStorage } from '../../core/machine/failure.js';
+import { failure } from '../../core/machine/failure.js';
 import type { StateMachine } from '../../core/machine/state-machine.js';
 import { verbatim } from '../../core/model/messages/message.js';
 import { writesOf } from '../codec/bulk-codec.js';
@@ -92,8 +91,6 @@ export class QuotaGate {
    */
   private checkBulk(bytes: Uint8Array, command: BulkCommand, principal = ANONYMOUS, inFlight: number): QuotaVerdict {
     const machine = this.machine();
-    // The rejection becomes replicated state, so it may only use error reasons that all members support.
-    const reason = machine.level >= since.noSpace ? 'NO_SPACE' : 'OVERLOADED';
     let added = 0;
     let isIntact = true;
     const operations = command.operations.map((operation): BulkOperation => {
@@ -105,7 +102,7 @@ export class QuotaGate {
         return operation;
       }
       isIntact = false;
-      return forStorage(failure(reason, verbatim(error.message), error.metadata), machine.level);
+      return failure('NO_SPACE', verbatim(error.message), error.metadata);
     });
     if (isIntact) return this.admit(bytes, added, inFlight);
     return this.admit(encodeCommand({ ...command, operations }, '', principal), added, inFlight);

@@ -2,13 +2,13 @@
 import type { QuorateError } from '../../base/errors.js';
 import type { Boundary } from '../../base/faults.js';
 import { ANONYMOUS } from '../../base/ids.js';
-import { since } from '../../base/levels.js';
 import type { Command } from '../../core/machine/commands/all.js';
 import type { StateMachine } from '../../core/machine/state-machine.js';
 import { replicaBounds } from '../bounds.js';
 import { encodeCommand } from '../codec/command-codec.js';
 import type { Consensus } from '../consensus.js';
 import { stoppingError } from '../errors.js';
+import { type LevelGate, levelRejection } from '../level-gate.js';
 import type { Loop } from '../loop.js';
 import type { SlowAccepts } from '../monitor/slow-accepts.js';
 import type { WriteStages } from '../monitor/stages.js';
@@ -18,7 +18,6 @@ import type { ForwardMessage } from '../transport/transport.js';
 import type { OutcomeCallback, RequestHandle } from '../types.js';
 import type { CommandQueue, PendingWrite } from './command-queue.js';
 import type { Leadership } from './leadership.js';
-import { levelRejection } from './level-gate.js';
 import { PendingWrites } from './pending-writes.js';
 import { maxGrowthOf, type QuotaGate, type QuotaRejection } from './quota-gate.js';
 import { type RetryLookup, rejectUnlessRetry } from './quota-rejection.js';
@@ -31,6 +30,7 @@ interface Dependencies {
   readonly stages: Pick<WriteStages, 'queue'>;
   readonly slowAccepts: Pick<SlowAccepts, 'onCommand'>;
   readonly gate: QuotaGate;
+  readonly levelGate: Pick<LevelGate, 'isOpen' | 'rejection'>;
   readonly callbacks: Boundary;
   readonly readBarrier: RetryLookup['readBarrier'];
   machine(): StateMachine;
@@ -78,7 +78,7 @@ export class WritePath {
   }
 
   get hasUnsent(): boolean {
-    return this.pending.hasUnsent;
+    return this.pending.hasUnsent && this.deps.levelGate.isOpen;
   }
 
   /** See Replica.submit. */
@@ -92,19 +92,16 @@ export class WritePath {
     fingerprint = 0,
   ): RequestHandle {
     const machine = this.deps.machine();
-    const { level } = machine;
-    const rejection = levelRejection(command, level);
+    const rejection = levelRejection(command, machine.level);
     if (rejection) {
       this.deps.callbacks.attempt('a write', () => done(rejection, undefined));
       return { cancel() {} };
     }
     this.deps.slowAccepts.onCommand(command);
-    const named = level >= since.users ? principal : ANONYMOUS;
-    const bytes = encodeCommand(command, requestId, named, level >= since.requestFingerprints ? fingerprint : 0);
+    const bytes = encodeCommand(command, requestId, principal, fingerprint);
     return this.enqueue(bytes, deadlineMs, done, queue, maxGrowthOf(machine, command.kind, bytes));
   }
 
-  /** Every feature level can apply a bulk command. */
   submitPacked(command: Uint8Array, deadlineMs: number, done: OutcomeCallback, queue?: CommandQueue): RequestHandle {
     return this.enqueue(command, deadlineMs, done, queue, maxGrowthOf(this.deps.machine(), 'bulk', command));
   }
@@ -134,7 +131,8 @@ export class WritePath {
   /** Sends the queued commands to the leader. The leader proposes them, along with those of its peers. */
   forward(now: number): void {
     const { identity, incarnation, transport } = this.options;
-    const { consensus, leadership, persister } = this.deps;
+    const { consensus, leadership, persister, levelGate } = this.deps;
+    if (!levelGate.isOpen) return;
     const { leader, role } = consensus.status;
     const { memberId } = identity;
     if (role === 'leader') {
@@ -165,6 +163,8 @@ export class WritePath {
   }
 
   expire(now: number): void {
+    const { rejection } = this.deps.levelGate;
+    if (rejection) this.pending.failAll(rejection);
     this.pending.expire(now);
   }
 

@@ -17,6 +17,7 @@ import type { CommandQueue } from '../../replica/writes/command-queue.js';
 import { type LeaseCommands, leaseCommands } from '../registry/txn-fallback.js';
 import { Access } from './access.js';
 import { atLevel } from './level.js';
+import { isManagement } from './management.js';
 import type { OpenCall } from './open-calls.js';
 import { fallbackRead, type ReadLevel, staleRead } from './stale-read.js';
 import type { Failure } from './status.js';
@@ -132,7 +133,7 @@ export abstract class Call<Res> extends Access implements OpenCall, CloseListene
   /** Like executeOrFail, but `done` also gets the outcome of a command that the state machine rejected. */
   execute(command: Command, requestId: string, done: (outcome: Outcome) => void): void {
     const level = levelOfCommand(command);
-    if (this.machine.level < level) {
+    if (level !== undefined && this.machine.level < level) {
       atLevel(this, level, () => this.execute(command, requestId, done));
       return;
     }
@@ -161,7 +162,8 @@ export abstract class Call<Res> extends Access implements OpenCall, CloseListene
    */
   readAt(level: ReadLevel, read: (machine: StateMachine) => void): void {
     const { replica } = this.calls;
-    const needsBarrier = typeof level !== 'number' || replica.isBehind;
+    const passesGate = replica.isBelowMinLevel && isManagement(this.path);
+    const needsBarrier = typeof level !== 'number' || (passesGate ? replica.lacksData : replica.isBehind);
     if (level === staleRead && !needsBarrier) {
       this.readWithoutBarrier(read);
       return;
@@ -173,7 +175,8 @@ export abstract class Call<Res> extends Access implements OpenCall, CloseListene
       else this.readWithoutBarrier(read);
     };
     const deadline = this.waitUntil;
-    if (level !== fallbackRead)
+    if (passesGate && needsBarrier) this.wait(replica.readBarrierAtAnyLevel(deadline, done));
+    else if (level !== fallbackRead)
       this.wait(needsBarrier ? replica.readBarrier(deadline, done) : replica.waitForRevision(level, deadline, done));
     else if (this.freshness.isCutOff) this.readNow(read);
     else this.wait(this.freshness.barrier(deadline, done));

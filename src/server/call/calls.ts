@@ -24,6 +24,7 @@ import { CallCounts } from './call-counts.js';
 import { CommandQueues } from './command-queues.js';
 import { Freshness } from './freshness.js';
 import { LongWork } from './long-work.js';
+import { isManagement } from './management.js';
 import { OpenCalls } from './open-calls.js';
 import { ReadBudget } from './read-budget.js';
 import { Retirement } from './retirement.js';
@@ -185,9 +186,9 @@ export class Calls {
     // Metrics are served for as long as the process runs.
     if (path === '/metrics') return;
     if (this.stopping) throw stoppingError();
-    if (this.replica.hasSteppedAside() && !managementPaths.test(path)) throw steppedAsideError();
-    if (this.replica.differsFromMajority && !managementPaths.test(path)) throw divergedError();
-    if (this.balancer.isLagging && !managementPaths.test(path)) throw laggingError();
+    if (this.replica.hasSteppedAside() && !isManagement(path)) throw steppedAsideError();
+    if (this.replica.differsFromMajority && !isManagement(path)) throw divergedError();
+    if (this.balancer.isLagging && !isManagement(path)) throw laggingError();
   }
 
   /** Ends open streams and long polls. Other unary requests continue. */
@@ -211,13 +212,6 @@ export class Calls {
     return internalError();
   }
 }
-
-/**
- * Requests that a diverged member still serves: cluster management, audit and login. Backups are excluded because they
- * would save the diverged data.
- */
-const managementPaths =
-  /^\/(?:quorate\.v1\.(?:Cluster|Audit)Service|etcdserverpb\.(?:Cluster|Maintenance))\/(?!Snapshot$)|^\/quorate\.v1\.AuthService\/(?:Login|Logout|StartSso|FinishSso)$|^\/etcdserverpb\.Auth\/Authenticate$|^\/api\/v1\/(?:cluster|conditions|session|audit)\b/;
 
 /**
  * The error that a member returns when its data has diverged from the majority, so that the client uses another member.

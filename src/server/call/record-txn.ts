@@ -395,7 +395,7 @@ export function transact<T, Res>(
   const send: Send = (txn, settled) => {
     if (performance.now() > giveUpAt) throw contended();
     // Call.execute would wait too, but only after the txn's leases were created, and with a plan for the lower level.
-    const level = levelOfCommand(txn);
+    const level = levelOfCommand(txn) ?? 0;
     if (call.machine.level < level) return atLevel(call, level, () => transact(call, plan, done));
     // Without users, roles or auditing, the required permissions are omitted to keep the Raft log small. If
     // authentication is enabled in the meantime, the transaction is rejected.

@@ -31,7 +31,7 @@ export class Readiness {
 
   private get hasUsableState(): boolean {
     const { stopping, replica, balancer } = this.calls;
-    if (stopping || replica.isEmpty || replica.hasSteppedAside()) return false;
+    if (stopping || replica.isEmpty || replica.isBelowMinLevel || replica.hasSteppedAside()) return false;
     return !balancer.isLagging && !replica.differsFromMajority && !replica.status().recovering;
   }
 }

@@ -109,7 +109,6 @@ export class ClusterSurvey {
     const { peerQueries } = this.replica;
     const { connection, lostAtMs } = peerQueries.linkTo(member.id);
     const known = { ...identityOf(member), behind: 0, connection };
-    if (connection === 'open' && !peerQueries.isSupported) return { ...known, state: 'unknown' };
     const before = this.before.find(({ id }) => id === member.id);
     // On a starved host, a query can time out while Raft works. Even this member's own can.
     if (this.replica.hearsFrom(member.id)) return { ...known, state: 'unknown', report: before?.report };

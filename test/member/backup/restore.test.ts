@@ -2,7 +2,6 @@ import { mkdtemp, readdir, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { since } from '../../../src/base/levels.js';
 import { wasLossAccepted } from '../../../src/core/raft/accepted-loss.js';
 import { restoreSnapshot } from '../../../src/member/backup/restore.js';
 import { writeSnapshot } from '../../../src/member/backup/write.js';
@@ -61,13 +60,10 @@ test('skips terms, but not so many that the first election waits as after data l
   expect(wasLossAccepted(summary.state.appliedTerm, hardState.term)).toBe(false);
 });
 
-test.each([
-  ['a scheduled change', { atMs: 5, untilMs: 0 }, since.heldProposals],
-  ['only a temporary change', { atMs: 0, untilMs: 5 }, since.namespaceRemoval],
-])('an older backup with %s starts at the feature level that it needs', async (_, times, level) => {
-  const driver = Object.assign(new Driver(), { level: since.namespaceRemoval });
-  const terms = { ...times, approvals: 0, override: '' };
-  driver.ok({ ...publish(changes({ a: 'x' })), kind: 'propose', terms, replaces: 0 }, 'configPublish');
+test('an older backup keeps its feature level, so that the first leader applies the raise', async () => {
+  const level = 9;
+  const driver = Object.assign(new Driver(), { level });
+  driver.ok(publish(changes({ a: 'x' })), 'configPublish');
   const file = path.join(directory, 'full.snapshot');
   await save(file, driver.last ? [{ ...onePut(1), writes: driver.last.writes, meta: driver.last.meta }] : []);
   const members = 'members: [{ name: n1, client: 127.0.0.1:7101, peer: 127.0.0.1:7201 }]';

@@ -1,5 +1,6 @@
 /** The first moments of a history, with the real handshake. */
 import { beforeEach, expect, it, onTestFinished } from 'vitest';
+import { MIN_LEVEL } from '../../../src/base/levels.js';
 import { seededRandom } from '../../../src/base/random.js';
 import type { PeerMessage } from '../../../src/replica/transport/transport.js';
 import { freezeTime } from '../../support/virtual-time.js';
@@ -222,11 +223,12 @@ it('two of three bootstrap with an ID that survives a power failure right after 
   await start(n1, n2);
   await world.written(n1);
   const history = historyOf(n1);
-  expect([n1.replica?.machine.level, history?.lineage, history?.pendingTerm]).toEqual([1, 0, 0]);
+  expect([n1.replica?.machine.level, history?.pendingTerm]).toEqual([MIN_LEVEL, 0]);
   for (const host of [n1, n2]) await host.stop('by a power failure');
   for (const host of [n1, n2]) {
     await host.start();
-    expect(historyOf(host)).toEqual(history);
+    // The lineage is part of the applied state, which a member rebuilds from its log once it has a quorum again.
+    expect(historyOf(host)).toMatchObject({ id: history?.id, pendingTerm: 0 });
     await host.stop();
   }
 });

@@ -19,7 +19,7 @@ class FakeMember {
   /** Chain hashes by log index. The last one belongs to the applied index. */
   chain: (string | undefined)[] = ['0'];
   connected = true;
-  /** Simulates an older version that ignores consistency checks. */
+  /** Simulates a member that does not respond to consistency checks. */
   silent = false;
   /** The records on disk, ordered by key. */
   disk: [string, string][] = ['a', 'b', 'c', 'd', 'e', 'f'].map((key) => [key, key]);

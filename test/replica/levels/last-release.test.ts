@@ -2,17 +2,17 @@
 import { expect, test } from 'vitest';
 import { KNOWN_LEVEL, since } from '../../../src/base/levels.js';
 import { boundsAt, LEASE_EXTENSION, MAX_SHARERS } from '../../../src/core/machine/bounds.js';
-import { declarations, levelOfKind, type SingleCommand } from '../../../src/core/machine/commands/all.js';
+import { declarations, type SingleCommand } from '../../../src/core/machine/commands/all.js';
 import { decodeBatch } from '../../../src/replica/codec/batch-codec.js';
 import { expectRecordedState, lastLevel, levels, readRecording, recordingsOf } from './recordings.js';
 
 test.each(recordingsOf(lastLevel))('replaying %s produces the recorded state', expectRecordedState);
 
-test('a command that the last release does not know declares an unreleased feature level', () => {
+test('a command that the last release does not know declares a feature level', () => {
   const runs = readRecording(`level-${lastLevel}-commands`).entries.flatMap((entry) => decodeBatch(entry).runs);
   const released = new Set(runs.flatMap(({ requests }) => requests.map(({ command }) => command.kind)));
   const kinds = Object.keys(declarations) as SingleCommand['kind'][];
-  expect(kinds.filter((kind) => !released.has(kind) && levelOfKind(kind) <= lastLevel)).toEqual([]);
+  expect(kinds.filter((kind) => !released.has(kind) && !declarations[kind].level)).toEqual([]);
 });
 
 test.each(levels)('the limits of feature level %i are unchanged', (level) => {

@@ -1,7 +1,10 @@
 /** Tests how the cluster's feature level increases during a rolling upgrade. */
 import { afterEach, expect, it } from 'vitest';
-import { KNOWN_LEVEL } from '../../../src/base/levels.js';
+import { MIN_LEVEL } from '../../../src/base/levels.js';
 import { electionMs, MemoryCluster, type Options, type TestMember } from '../harness.js';
+
+/** The levels of the last release and of one that adds a level. */
+const [last, next] = [MIN_LEVEL, MIN_LEVEL + 1];
 
 let cluster: MemoryCluster;
 afterEach(async () => {
@@ -13,12 +16,11 @@ afterEach(async () => {
 const levels = () => cluster.members.map(({ running }) => running.status().level);
 const formats = () => cluster.members.map(({ store }) => store?.format);
 
-/** Starts a cluster at feature level 1, like version 0.1.0. */
 async function startOld(options: Options = {}): Promise<void> {
-  cluster = await MemoryCluster.start({ knownLevel: 1, ...options });
+  cluster = await MemoryCluster.start({ knownLevel: last, ...options });
 }
 
-async function update(member: TestMember, knownLevel = KNOWN_LEVEL): Promise<void> {
+async function update(member: TestMember, knownLevel = next): Promise<void> {
   await member.stop();
   member.knownLevel = knownLevel;
   await member.start();
@@ -46,12 +48,12 @@ async function write(): Promise<void> {
 }
 
 it('a new cluster starts at the highest feature level', async () => {
-  cluster = await MemoryCluster.start();
+  cluster = await MemoryCluster.start({ knownLevel: next });
   await cluster.converged();
-  expect(levels()).toEqual([KNOWN_LEVEL, KNOWN_LEVEL, KNOWN_LEVEL]);
+  expect(levels()).toEqual([next, next, next]);
   await cluster.member(2).crash();
   await cluster.member(2).start();
-  expect(levels()[1]).toBe(KNOWN_LEVEL);
+  expect(levels()[1]).toBe(next);
 });
 
 it('an upgraded cluster keeps its feature level and can be downgraded until the level is raised', async () => {
@@ -61,24 +63,24 @@ it('an upgraded cluster keeps its feature level and can be downgraded until the 
   await update(second);
   await write();
   expect(await raise(first)).toMatch(
-    `all members must support feature level ${KNOWN_LEVEL}: n3 runs a version that supports only feature level 1; upgrade and start them, or remove them`,
+    `all members must support feature level ${next}: n3 runs a version that supports only feature level ${last}; upgrade and start them, or remove them`,
   );
-  await update(second, 1);
+  await update(second, last);
   await update(second);
   await update(third);
   await cluster.tick(100);
   expect([levels(), formats()]).toEqual([
-    [1, 1, 1],
-    [1, 1, 1],
+    [last, last, last],
+    [last, last, last],
   ]);
-  expect(await raise(cluster.followers[0] ?? first)).toBe(KNOWN_LEVEL);
+  expect(await raise(cluster.followers[0] ?? first)).toBe(next);
   await cluster.converged();
   expect([levels(), formats()]).toEqual([
-    [KNOWN_LEVEL, KNOWN_LEVEL, KNOWN_LEVEL],
-    [KNOWN_LEVEL, KNOWN_LEVEL, KNOWN_LEVEL],
+    [next, next, next],
+    [next, next, next],
   ]);
   await write();
-  expect(await raise(first)).toBe(KNOWN_LEVEL);
+  expect(await raise(first)).toBe(next);
 });
 
 it('the feature level cannot be raised while a member is unreachable', async () => {
@@ -88,34 +90,34 @@ it('the feature level cannot be raised while a member is unreachable', async () 
   await away.stop();
   expect(await raise(cluster.leader as TestMember)).toMatch(`n${away.id} cannot be reached`);
   await away.start();
-  expect(await raise(away)).toBe(KNOWN_LEVEL);
+  expect(await raise(away)).toBe(next);
 });
 
 it('the feature level is raised automatically once all members have supported it long enough', async () => {
   await startOld({ bounds: { levelWaitMs: 40 * electionMs } });
   for (const member of cluster.members) await update(member);
-  expect(levels()).toEqual([1, 1, 1]);
+  expect(levels()).toEqual([last, last, last]);
   const updatedAt = cluster.now;
-  await cluster.until('the level has risen', () => levels().every((level) => level === KNOWN_LEVEL), 1_000);
+  await cluster.until('the level has risen', () => levels().every((level) => level === next), 1_000);
   expect(cluster.now - updatedAt).toBeGreaterThan(35 * electionMs);
 });
 
 it('an older version cannot rejoin, with its old data directory or an empty one', async () => {
-  cluster = await MemoryCluster.start();
+  cluster = await MemoryCluster.start({ knownLevel: next });
   await cluster.converged();
   const [old] = cluster.followers as [TestMember];
   await old.stop();
-  old.knownLevel = 1;
+  old.knownLevel = last;
   await expect(old.start()).rejects.toThrow(/was written by a newer version of Quorate/);
   old.loseData();
   await old.start();
   await cluster.tick(100);
   expect([old.running.status().leader, old.running.machine.appliedIndex]).toEqual([undefined, 0]);
   await old.stop();
-  old.knownLevel = KNOWN_LEVEL;
+  old.knownLevel = next;
   old.loseData();
   await old.start();
-  await cluster.until('it has caught up', () => levels().every((level) => level === KNOWN_LEVEL));
+  await cluster.until('it has caught up', () => levels().every((level) => level === next));
 });
 
 it('a leader with an uncommitted level increase does not block members that were downgraded', async () => {
@@ -128,11 +130,11 @@ it('a leader with an uncommitted level increase does not block members that were
   expect(leader.running.status().lastIndex).toBeGreaterThan(leader.running.status().commitIndex);
   for (const member of followers) {
     await member.stop();
-    member.knownLevel = 1;
+    member.knownLevel = last;
     await member.start();
   }
   cluster.heal();
   await cluster.until('another leads', () => cluster.leader !== leader && cluster.leader !== undefined);
   await write();
-  expect(levels()).toEqual([1, 1, 1]);
+  expect(levels()).toEqual([last, last, last]);
 });

@@ -2,7 +2,6 @@
 import { afterEach, expect, test } from 'vitest';
 import { present } from '../../../src/base/assert.js';
 import type { LeaseId } from '../../../src/base/ids.js';
-import { since } from '../../../src/base/levels.js';
 import { MemoryCluster, type Options, type TestMember, tickMs } from '../harness.js';
 
 const ttlMs = 3_000;
@@ -110,15 +109,9 @@ test('a restart of all members neither ends an extension nor resets its bound', 
   expect(Math.round((present(cluster.leader, 'a leader').running.machine.clock - grantedAt) / ttlMs)).toBe(10);
 });
 
-test('an older feature level slows cluster time instead', async () => {
-  await start({ knownLevel: since.leaseExtension - 1 });
-  await grantThrough(healthy);
-  expect(await ttlsLived()).toBe(10);
-});
-
 /** Grants the lease through the busy member, which then restarts. Returns the time of the grant. */
-async function restartAfterGrant(options?: Options): Promise<number> {
-  await start(options);
+async function restartAfterGrant(): Promise<number> {
+  await start();
   await grantThrough(busy);
   const grantedAt = cluster.now;
   await busy.stop();
@@ -216,11 +209,5 @@ test('connections that wait at several members are an overload, because their cl
 test('connections that have waited for 15 s are an overload, whatever they carry', async () => {
   await restartAfterGrant();
   await lag(200, () => cluster.now - 15_000);
-  expect(alarmed()).toHaveLength(3);
-});
-
-test('at an older feature level, redials are an overload', async () => {
-  const grantedAt = await restartAfterGrant({ knownLevel: 21 });
-  await lag(200, () => grantedAt);
   expect(alarmed()).toHaveLength(3);
 });

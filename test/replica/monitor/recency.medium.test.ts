@@ -1,6 +1,5 @@
 /** A member's age, when it is current, and what its peers make of that. */
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { since } from '../../../src/base/levels.js';
 import { StatusReport } from '../../../src/wire/proto/gen/internal.js';
 import type { Delivery } from '../../support/memory-transport.js';
 import { MemoryCluster, type TestMember, tickMs } from '../harness.js';
@@ -209,7 +208,7 @@ it('recovers when a read index that it waits for is given up in an accepted data
   expect(member.running.isCurrent).toBe(true);
 });
 
-it('tells older versions to take over its checks, and newer ones that the quorum can still count on it', async () => {
+it('tells its peers to take over its checks, and that the quorum can still count on it', async () => {
   await member.stop();
   await write('missed');
   const reports: StatusReport[] = [];
@@ -222,14 +221,4 @@ it('tells older versions to take over its checks, and newer ones that the quorum
   await cluster.tick(limitTicks);
   expect(new Set(reports.map(({ active }) => active))).toEqual(new Set([false]));
   expect(leader.running.components.monitors.isFitToLead(member.id)).toBe(true);
-  expect(member.running.hasPeerWithoutReports).toBe(false);
-});
-
-it('knows of a peer that is too old to read its reports', async () => {
-  const old = new MemoryCluster({ knownLevel: since.stepAside - 1 });
-  await old.member(1).start();
-  expect(old.member(1).running.hasPeerWithoutReports).toBe(false);
-  await old.member(2).start();
-  expect(old.member(1).running.hasPeerWithoutReports).toBe(true);
-  await old.stop();
 });

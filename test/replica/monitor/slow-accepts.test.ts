@@ -1,6 +1,5 @@
 import { expect, test, vi } from 'vitest';
-import { index, type MemberId } from '../../../src/base/ids.js';
-import { since } from '../../../src/base/levels.js';
+import type { MemberId } from '../../../src/base/ids.js';
 import type { Command } from '../../../src/core/machine/commands/all.js';
 import type { RegistryChanges } from '../../../src/core/machine/types.js';
 import { ListenBacklogs } from '../../../src/replica/monitor/listen-backlogs.js';
@@ -9,19 +8,18 @@ import { grant, keepAlive, leaseId, put, register, txn } from '../../core/machin
 
 const [self, other] = [1, 2] as [MemberId, MemberId];
 
-function setUp(level: number = since.backlogWaits, applied = 1) {
+function setUp() {
   let now = 500;
   const options = { transport: { send: () => {} }, scheduler: { now: () => now } };
   const overload = { report: vi.fn(), onReport: vi.fn(), calmMs: () => Number.POSITIVE_INFINITY };
   const backlogs = new ListenBacklogs(self, options, { list: [{ id: self }, { id: other }] });
-  const machine = () => ({ level, appliedIndex: index(applied) });
   /** Lets one turn of this length pass, and returns the wait that the leader would act on. */
   const turn = (ms: number) => {
     now += ms;
     backlogs.tick(now);
     return backlogs.longestWaitMs(now);
   };
-  return { overload, turn, accepts: new SlowAccepts({ overload, backlogs, machine, now: () => now }) };
+  return { overload, turn, accepts: new SlowAccepts({ overload, backlogs, now: () => now }) };
 }
 
 const consul = (changes: Partial<RegistryChanges>): Command => ({
@@ -70,13 +68,4 @@ test('a backlog outlasts long turns, in which the last handshakes make no progre
   expect([turn(3_000), turn(3_000)]).toEqual([3_500, 6_500]);
   for (let ms = 0; ms < 2_000; ms += 50) turn(50);
   expect(turn(50)).toBeUndefined();
-});
-
-test('a member with an empty disk reports a backlog, which a peer at an older level takes for an overload', () => {
-  const empty = setUp(1, 0);
-  empty.accepts.report(0);
-  expect(empty.turn(100)).toBe(600);
-  const peer = setUp(since.backlogWaits - 1);
-  peer.accepts.onMessage({ kind: 'overload', from: other, to: self, token: 9, isResponse: true, data: Buffer.of() });
-  expect(peer.overload.onReport).toHaveBeenCalledWith(other);
 });

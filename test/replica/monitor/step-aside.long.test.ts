@@ -1,6 +1,5 @@
 /** A member that runs out of disk space or memory limits the cluster only if the quorum needs it. */
 import { afterEach, expect, test } from 'vitest';
-import { since } from '../../../src/base/levels.js';
 import { del } from '../../core/machine/builders.js';
 import { MemoryCluster, type Options, type RecordedResponse, type TestMember } from '../harness.js';
 
@@ -157,11 +156,4 @@ test('nearly equal memory quotas keep all members in a full cluster', async () =
   for (let i = 0; (await statusOf(leader.put(`k${i}`))) === 'OK'; ) i++;
   await cluster.tick(40);
   expect(aside(leader)).toEqual([]);
-});
-
-test('at an older feature level, one full disk limits the cluster', async () => {
-  await start({ knownLevel: since.stepAside - 1 });
-  sick.disk.freeBytes = full;
-  await cluster.tick(40);
-  expect([await statusOf(healthy.put('b')), aside(healthy)]).toEqual(['NO_SPACE', []]);
 });

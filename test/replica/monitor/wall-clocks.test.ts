@@ -5,13 +5,12 @@ import { silentLog } from '../../../src/base/log.js';
 import { Alarms } from '../../../src/replica/monitor/alarms.js';
 import { WallClocks } from '../../../src/replica/monitor/wall-clocks.js';
 import type { PeerMessage } from '../../../src/replica/transport/transport.js';
-import { newcomer } from '../transport/fixture.js';
 
 /**
  * Creates members with the given clock offsets in minutes. The returned function runs one clock check and returns the
  * members that each one has an alarm about.
  */
-function cluster(minutes: number[], maxLevel = 2) {
+function cluster(minutes: number[]) {
   let now = 0;
   const wire: PeerMessage[] = [];
   const transport = { send: (sent: PeerMessage) => void wire.push(sent) };
@@ -19,8 +18,7 @@ function cluster(minutes: number[], maxLevel = 2) {
   const members = list.map(({ id }) => {
     const alarms = new Alarms(silentLog, String);
     const scheduler = { now: () => now, wall: () => 1.8e12 + now + 60_000 * (minutes[id] ?? 0) };
-    const statusOf = (peer: MemberId) => (peer === id ? undefined : { ...newcomer, maxLevel });
-    const around = { transport: { ...transport, statusOf }, scheduler };
+    const around = { transport, scheduler };
     return { alarms, clocks: new WallClocks(id, around, { list }, alarms) };
   });
   return (backMs = 1) => {
@@ -49,8 +47,4 @@ it('reports all members if no majority agrees', () => {
 
 it('does not mistake a slow response for clock skew', () => {
   expect(cluster([0, 0, 0])(600_000)).toEqual(['', '', '']);
-});
-
-it('does not query members on version 0.1.0', () => {
-  expect(cluster([0, 60], 1)()).toEqual(['', '']);
 });

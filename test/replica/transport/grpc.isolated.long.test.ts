@@ -197,6 +197,11 @@ describe('GrpcTransport', () => {
         /member 5 is not in the membership known to member a0+1/,
       ],
       [
+        'a release below the minimum feature level',
+        { maxLevel: 22 },
+        /b runs a version .* supports only feature level 22, .*: stop all members, upgrade them, and start them again/,
+      ],
+      [
         'a newer cluster',
         { level: 999 },
         /the cluster is at feature level 999, but a runs a version .* supports only feature level \d+: upgrade a/,

@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { index, type MemberId, term } from '../../../src/base/ids.js';
-import { KNOWN_LEVEL } from '../../../src/base/levels.js';
+import { KNOWN_LEVEL, MIN_LEVEL } from '../../../src/base/levels.js';
 import type { PeerMessage, PeerStatus, Transport } from '../../../src/replica/transport/transport.js';
 import { Level } from '../../../src/wire/proto/gen/internal.js';
 import { until } from '../../support/until.js';
@@ -65,21 +65,22 @@ export function transportSuite(name: string, open: () => Promise<TransportFactor
     });
 
     it('disconnects from a member that does not support the feature level', async () => {
-      const a = await start(A, { maxLevel: 3, format: 1 });
-      const b = await start(B, { maxLevel: 2 });
+      const [last, next] = [MIN_LEVEL, MIN_LEVEL + 1];
+      const a = await start(A, { maxLevel: next, format: 1 });
+      const b = await start(B, { maxLevel: last });
       const connected = () => a.transport.isConnected(B) && b.transport.isConnected(A);
       await until('A and B are connected', connected);
-      expect(b.transport.statusOf(A)).toEqual({ ...newcomer, maxLevel: 3, format: 1 });
-      expect([a.transport.statusOf(B)?.maxLevel, a.transport.statusOf(C)]).toEqual([2, undefined]);
-      a.transport.setLevel(2);
+      expect(b.transport.statusOf(A)).toEqual({ ...newcomer, maxLevel: next, format: 1 });
+      expect([a.transport.statusOf(B)?.maxLevel, a.transport.statusOf(C)]).toEqual([last, undefined]);
+      a.transport.setLevel(last);
       expect(connected()).toBe(true);
-      a.transport.setLevel(3);
+      a.transport.setLevel(next);
       await until('A and B are disconnected', () => !a.transport.isConnected(B) && !b.transport.isConnected(A));
-      const c = await start(C, { maxLevel: 3 });
+      const c = await start(C, { maxLevel: next });
       await until('A and C are connected', () => a.transport.isConnected(C) && c.transport.isConnected(A));
       expect(a.transport.isConnected(B) || b.transport.isConnected(A)).toBe(false);
       // The entry that raised the feature level was lost with its leader.
-      a.transport.setLevel(2);
+      a.transport.setLevel(last);
       await until('A and B are connected again', connected);
     });
 

@@ -24,17 +24,6 @@ describe('ClusterClock', () => {
     expect(applied).toBe(1_900);
   });
 
-  it('advances at a reduced speed, however frequent the stamps, and does not catch up afterward', () => {
-    const clock = new ClusterClock(1_000);
-    clock.begin(clusterTime(0), 0);
-    clock.speed = 0.1;
-    let applied = clusterTime(0);
-    for (let now = 1; now <= 5_000; now++) applied = clock.stamp(now, at(applied));
-    expect(applied).toBe(500);
-    clock.speed = 1;
-    expect(clock.stamp(5_200, at(applied))).toBe(700);
-  });
-
   it('advances at most one step beyond the applied time and discards the excess', () => {
     const clock = new ClusterClock(1_000);
     clock.begin(clusterTime(0), 0);

@@ -1,6 +1,4 @@
 import { expect, it } from 'vitest';
-import { since } from '../../../src/base/levels.js';
-import { changeAuth } from '../../../src/core/machine/commands/change-auth.js';
 import { readSession } from '../../../src/server/auth/sessions.js';
 import { runCli } from '../../cli/run-cli.js';
 import { HttpApi } from '../../support/http-api.js';
@@ -46,9 +44,4 @@ it('needs an administrator, the flag alone, and consent at a terminal', async ()
   const own = await runCli(`${rotate} --yes`, { endpoints: endpoint, token: users.session('root'), typed: ['n'] });
   expect(own.code, "the caller's own session ends after the response").toBe(0);
   expect(replica.machine.auth.signingKey).not.toBe(signingKey);
-});
-
-it('waits until every member knows the command', () => {
-  const change = { action: 'rotateSigningKey', signingKey: 'new' } as const;
-  expect(changeAuth.levelOfFields?.({ kind: 'changeAuth', change })).toBe(since.sessionKeyRotation);
 });

@@ -2,7 +2,6 @@
  * Checks that every instance has a checker: a member that runs its health checks and can report the results. It runs the
  * production assignment of checks, first on the healed network and then with links that stay broken.
  */
-import { since } from '../../../src/base/levels.js';
 import type { Random } from '../../../src/base/random.js';
 import { WorkAssignments } from '../../../src/server/registry/checks/work-assignments.js';
 import { probeClockOf } from '../clocks.js';
@@ -31,8 +30,6 @@ export class CheckCoverage {
   /** Call at the end of a run, when the cluster is healthy. It leaves links broken. */
   async run(): Promise<void> {
     const { world, members } = this;
-    // Older versions do not report whether they can reach the leader.
-    if (members.some(({ knownLevel }) => knownLevel < since.stepAside)) return;
     const assignments = members.flatMap((member) => this.assignOn(member));
     await this.expectCoverage(1_000);
     const { leader } = this;

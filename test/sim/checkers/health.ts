@@ -4,7 +4,6 @@
  * suspect.
  */
 import type { LeaseId } from '../../../src/base/ids.js';
-import { since } from '../../../src/base/levels.js';
 import type { ApplyResult } from '../../../src/core/machine/types.js';
 import type { KeyVersion } from '../../../src/core/model/key-version.js';
 import type { World } from '../world.js';
@@ -27,16 +26,16 @@ export class HealthChecker {
   constructor(private readonly world: World) {}
 
   /** Called the first time any member applies an entry. */
-  onApplied({ meta, writes, changes }: ApplyResult): void {
+  onApplied({ writes, changes }: ApplyResult): void {
     for (const write of writes) if (write.kind === 'lease' && write.lease?.ofMachine) this.ofMachine.add(write.id);
     for (const { changes: ofRevision } of changes)
       for (const { current } of ofRevision) {
         const [, root, name] = /^\/quorate\/(registry|guard)\/(.*)$/.exec(current.key) ?? [];
-        if (root !== undefined && name !== undefined && !current.deleted) this.onInstance(name, current, meta.level);
+        if (root !== undefined && name !== undefined && !current.deleted) this.onInstance(name, current);
       }
   }
 
-  private onInstance(name: string, { value, lease, modRevision }: KeyVersion, level: number): void {
+  private onInstance(name: string, { value, lease, modRevision }: KeyVersion): void {
     const text = Buffer.from(value).toString();
     const health = /"health":"(\w+)"/.exec(text)?.[1] ?? 'PASSING';
     const ended = /"lease":"([^"]*)"/.exec(text)?.[1];
@@ -50,7 +49,7 @@ export class HealthChecker {
       this.wrong(`${name} on lease ${ended ?? lease} has the health of lease ${checked} at ${modRevision}`);
     if (!held && health === 'SUSPECT') this.wrong(`${name} is suspect on lease ${lease} at ${modRevision}`);
     if (!held || !before) return;
-    const fails = before.health === 'FAILING' || (before.health === 'UNCHECKED' && level >= since.instanceConditions);
+    const fails = before.health === 'FAILING' || before.health === 'UNCHECKED';
     const right = before.held ? before.health : fails ? 'FAILING' : 'SUSPECT';
     if (health !== right)
       this.wrong(`${name} is held as ${health} at revision ${modRevision}, but was ${before.health}`);

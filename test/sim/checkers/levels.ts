@@ -1,8 +1,9 @@
 /**
- * Checks the feature level: it is raised only when all members are connected and support it, is never lowered, and is
- * applied only by members that support it.
+ * Checks the feature level: it rises above the minimum only when all members are connected and support it, is never
+ * lowered, and is applied only by members that support it. No command is applied below the minimum.
  */
 import type { Index, MemberId, Term } from '../../../src/base/ids.js';
+import { MIN_LEVEL } from '../../../src/base/levels.js';
 import { allMembers } from '../../../src/core/raft/membership.js';
 import { Level } from '../../../src/wire/proto/gen/internal.js';
 import type { SimMember } from '../members.js';
@@ -21,6 +22,8 @@ export class Levels {
     const { level } = replica.machine;
     if (level > knownLevel)
       this.world.violated('levels', `member ${id} runs at feature level ${level}, but supports only ${knownLevel}`);
+    if (level < MIN_LEVEL && replica.machine.originState(id))
+      this.world.violated('levels', `a command of member ${id} was applied at feature level ${level}`);
     const before = this.reached.get(id);
     if (before?.run === runs && before.level > level)
       this.world.violated('levels', `member ${id} went back from level ${before.level} to ${level}`);
@@ -39,6 +42,7 @@ export class Levels {
     for (const entry of log.tailAfter(looked?.term === term ? looked.last : raft.commit)) {
       if (entry.kind !== 'level' || entry.term !== term) continue;
       const { level } = Level.decode(entry.data);
+      if (level === MIN_LEVEL) continue;
       const unaware = allMembers(membership).find((other) => other !== id && member.reportedLevel(other) < level);
       if (unaware !== undefined)
         this.world.violated(

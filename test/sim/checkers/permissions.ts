@@ -4,7 +4,6 @@
  * level.
  */
 import { isDenial } from '../../../src/base/errors.js';
-import { since } from '../../../src/base/levels.js';
 import type { Batch } from '../../../src/core/machine/batch.js';
 import type { Command } from '../../../src/core/machine/commands/all.js';
 import { NOT_ALLOWED } from '../../../src/core/machine/commands/lease-keep-alive.js';
@@ -54,7 +53,6 @@ export class Permissions {
     const run = machine['run'].bind(machine);
     machine.apply = (batch, own) => {
       this.batch = batch.index > this.lastIndex ? batch : undefined;
-      if (machine.level < since.users) this.beforeTheLevel(batch);
       this.rememberedLast = [];
       try {
         const applied = apply(batch, own);
@@ -82,12 +80,6 @@ export class Permissions {
     };
   }
 
-  private beforeTheLevel({ index, runs }: Batch): void {
-    for (const { command, principal } of runs.flatMap(({ requests }) => requests))
-      if (principal || command.kind === 'changeAuth' || (command.kind === 'leaseKeepAlive' && command.principals))
-        this.world.violated('levels', `entry ${index} contains user data below the required feature level`);
-  }
-
   private judge(machine: StateMachine, { index, wallMs }: Batch, command: Command, run: () => Result): Result {
     const policy = this.policies.newest;
     const { revision } = machine;
@@ -107,7 +99,7 @@ export class Permissions {
     }
     if (command.kind === 'changeAuth' && result.kind !== 'error') {
       this.world.trace.note('changes permissions', `e${index}`, JSON.stringify(command.change));
-      this.policies.add(index, policy.with(command.change, wallMs, machine.level));
+      this.policies.add(index, policy.with(command.change, wallMs));
     }
     return result;
   }

@@ -5,7 +5,6 @@
  * since an outage need not be held while another has.
  */
 import type { Key, LeaseId, Revision } from '../../../src/base/ids.js';
-import { since } from '../../../src/base/levels.js';
 import type { SelfPreservationSettings } from '../../../src/base/registry/self-preservation.js';
 import type { Batch } from '../../../src/core/machine/batch.js';
 import { RESUMPTION_RECORD } from '../../../src/core/machine/leases/resumption.js';
@@ -58,7 +57,6 @@ function isOver({ guard, listed, ended, suspects }: Service): boolean {
 export class SelfPreservationChecker {
   /** How many times self-preservation was triggered. */
   trips = 0;
-  private level = 0;
   private isPartitioned = false;
   private readonly services = new Map<string, Service>();
   private readonly internalLeases = new Set<LeaseId>();
@@ -79,7 +77,6 @@ export class SelfPreservationChecker {
 
   /** Called the first time any member applies an entry. */
   onApplied(batch: Batch, { meta, writes, changes }: ApplyResult): void {
-    this.level = meta.level;
     this.isPartitioned = batch.partitioned === true;
     for (const write of writes) if (write.kind === 'lease' && write.lease?.ofMachine) this.internalLeases.add(write.id);
     for (const write of writes) {
@@ -127,7 +124,7 @@ export class SelfPreservationChecker {
   /** @param alone the entry had no commands, so every change was caused by an expiry */
   private compare(name: string, was: Before, service: Service, clock: number, alone: boolean): void {
     const { listed, ended, guard } = service;
-    const isExempt = (id: string) => this.level >= since.instanceConditions && service.withdrawn.has(id);
+    const isExempt = (id: string) => service.withdrawn.has(id);
     const isRenewed = (id: string) =>
       (this.renewedAt.get(service.leases.get(id) as LeaseId) ?? Infinity) > this.resumedAt;
     const isReplaced = (id: string) => !isRenewed(id) && [...service.leases.keys()].some(isRenewed);

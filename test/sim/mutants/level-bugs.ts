@@ -29,6 +29,22 @@ export const levelBugs: readonly Mutant[] = [
       },
     ],
     seeds: 50,
+    with: ['versions'],
+    expect: ['levels'],
+  },
+  {
+    name: 'served-below-the-minimum-level',
+    plants: 'A new cluster accepts writes at the first feature level until all of its members have connected.',
+    why: 'Only the state machine knows the rules of the levels below the minimum.',
+    edits: [
+      {
+        file: 'src/replica/membership/upgrade.ts',
+        find: 'Math.max(this.minLevel, lowest(',
+        replace: 'Math.max(lowest(',
+      },
+      { file: 'src/replica/writes/write-path.ts', find: '    if (!levelGate.isOpen) return;\n', replace: '' },
+    ],
+    seeds: 100,
     expect: ['levels'],
   },
   {
@@ -64,11 +80,12 @@ export const levelBugs: readonly Mutant[] = [
     edits: [
       {
         file: 'src/core/machine/state-machine.ts',
-        find: '{ ...this.boundsAt(since.first) }',
-        replace: '{ ...this.boundsAt(99) }',
+        find: 'this.boundsAt(level)',
+        replace: 'this.boundsAt(99)',
       },
     ],
     seeds: 100,
+    with: ['versions'],
   },
   {
     name: 'directory-open-to-older-versions',

@@ -262,9 +262,9 @@ export const machineBugs: readonly Mutant[] = [
     edits: [
       {
         file: 'src/replica/writes/write-path.ts',
-        find: '    const bytes = encodeCommand(command, requestId, named,',
+        find: '    const bytes = encodeCommand(command, requestId, principal,',
         replace:
-          "    if (command.kind === 'leaseKeepAlive' && this.deps.consensus.status.role === 'leader' && !this.deps.loop.stopped) {\n      const ttlsMs = command.ids.map((id) => machine.lease(id)?.ttlMs ?? 0);\n      const renewal = this.pending.add(encodeCommand(command, requestId), deadlineMs, () => {}, queue);\n      this.deps.loop.schedule();\n      this.options.scheduler.defer(() => done(undefined, { result: { kind: 'leaseKeepAlive', ttlsMs }, revision: this.deps.machine().revision }));\n      return renewal;\n    }\n    const bytes = encodeCommand(command, requestId, named,",
+          "    if (command.kind === 'leaseKeepAlive' && this.deps.consensus.status.role === 'leader' && !this.deps.loop.stopped) {\n      const ttlsMs = command.ids.map((id) => machine.lease(id)?.ttlMs ?? 0);\n      const renewal = this.pending.add(encodeCommand(command, requestId), deadlineMs, () => {}, queue);\n      this.deps.loop.schedule();\n      this.options.scheduler.defer(() => done(undefined, { result: { kind: 'leaseKeepAlive', ttlsMs }, revision: this.deps.machine().revision }));\n      return renewal;\n    }\n    const bytes = encodeCommand(command, requestId, principal,",
       },
     ],
     seeds: 10,

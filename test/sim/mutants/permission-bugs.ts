@@ -333,21 +333,6 @@ const bugs: readonly Mutant[] = [
     seeds: 100,
     expect: ['refusals'],
   },
-  {
-    name: 'users-before-their-level',
-    plants: 'User changes are proposed while members of an older version are in the cluster.',
-    why: 'Older members cannot decode the command.',
-    edits: [
-      {
-        file: 'src/core/machine/commands/change-auth.ts',
-        find: '  level: since.users,\n  levelOfFields: ({ change }) => levelFor(change),\n',
-        replace: '  level: since.first,\n',
-      },
-    ],
-    seeds: 60,
-    with: ['versions'],
-    expect: ['levels'],
-  },
 ];
 
 export const permissionBugs = bugs.map((bug): Mutant => ({ ...bug, users: true }));

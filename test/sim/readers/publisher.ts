@@ -1,5 +1,4 @@
 /** Publishes documents and starts canary releases, then advances, pauses, promotes, aborts and replaces them. */
-import { since } from '../../../src/base/levels.js';
 import type { Command } from '../../../src/core/machine/commands/all.js';
 import type { ConfigChange } from '../../../src/core/model/publication.js';
 import { MAX_RANK, type Pins, type Step } from '../../../src/core/model/releases/release.js';
@@ -27,7 +26,7 @@ export class Publisher {
   private act(): void {
     this.later();
     const member = this.dice.pick(this.around.members);
-    if (!member.replica || member.scope.paused || member.replica.machine.level < since.canaryAnalysis) return;
+    if (!member.replica || member.scope.paused || member.replica.isBelowMinLevel) return;
     const tag = this.around.nextTag();
     this.around.calls.write(member, { tag, command: this.command(tag), requestId: '' }, 2_000, () => {}, this);
   }

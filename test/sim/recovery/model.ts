@@ -1,6 +1,6 @@
 /** Plays a scenario on two regions. See "Other models" in docs/internals/test-suites.md. */
 import { unreachable } from '../../../src/base/assert.js';
-import { KNOWN_LEVEL } from '../../../src/base/levels.js';
+import { KNOWN_LEVEL, MIN_LEVEL } from '../../../src/base/levels.js';
 import { shouldList } from '../../../src/programs/region/failover-rule.js';
 import { putService } from '../../core/machine/builders.js';
 import { MemoryCluster, tickMs } from '../../replica/harness.js';
@@ -40,7 +40,7 @@ export async function play(scenario: Scenario, { level = KNOWN_LEVEL, failsOver 
 }
 
 async function startFleet(name: 'home' | 'far', { instances, hasChecks }: Scenario, level: number): Promise<Fleet> {
-  const cluster = await MemoryCluster.start({ knownLevel: level });
+  const cluster = await MemoryCluster.start({ minLevel: Math.min(level, MIN_LEVEL), knownLevel: level });
   await cluster.until('the feature level is known', () => cluster.leader?.running.machine.level === level);
   const fleet = new Fleet(name, new Site(cluster), hasChecks);
   fleet.site.send(1, putService({ guard }));

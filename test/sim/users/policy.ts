@@ -3,7 +3,6 @@
  * principal numbers. Grants and required permissions are in their text form. `lease` and `own USER` are requirements
  * that have no corresponding grant.
  */
-import { since } from '../../../src/base/levels.js';
 import type { AuthChange } from '../../../src/core/machine/commands/change-auth.js';
 import { grantText } from '../../../src/core/model/grant-text.js';
 
@@ -90,13 +89,13 @@ export class Policy {
   }
 
   /** Returns a copy of the policy with the change applied. */
-  with(change: AuthChange, wallMs: number, level: number): Policy {
+  with(change: AuthChange, wallMs: number): Policy {
     const next = Object.assign(new Policy(), structuredClone({ ...this }));
-    next.make(change, wallMs, level);
+    next.make(change, wallMs);
     return next;
   }
 
-  private make(change: AuthChange, wallMs: number, level: number): void {
+  private make(change: AuthChange, wallMs: number): void {
     switch (change.action) {
       case 'enable':
         if (!this.enabled) this.key = change.signingKey;
@@ -140,7 +139,7 @@ export class Policy {
         const grants = change.grants.length > 0 ? change.grants.map(grantText) : ofPrograms;
         // A token that is kept for its name still works on a member whose clock has not reached its expiry.
         const isKept = ({ user, name, isAnnounced }: Token) =>
-          level >= since.expiredCredentials && isAnnounced && !(user === change.user && name === change.name);
+          isAnnounced && !(user === change.user && name === change.name);
         this.dropTokens((token) => token.endsAtMs <= wallMs && !isKept(token));
         this.tokens.set(change.sha256, { user: change.user, name: change.name, grants, endsAtMs: change.expiresAtMs });
         return;

@@ -4,7 +4,7 @@
  */
 
 import type { Principal } from '../../../base/ids.js';
-import { since } from '../../../base/levels.js';
+import { MIN_LEVEL, since } from '../../../base/levels.js';
 import type { CommandIn, Command as CommandOut } from '../../../wire/proto/gen/internal.js';
 import type { ChangeContext, WithContext } from '../../model/change-context.js';
 import { need, type RequiredPermission } from '../../model/grant.js';
@@ -131,7 +131,7 @@ const types: { readonly [K in SingleKind]: CommandType<K, Commands[K]> } = {
   webhookReport,
 };
 
-export type Declaration = Pick<CommandType<CommandKind, never>, 'timeline' | 'undo'>;
+export type Declaration = Pick<CommandType<CommandKind, never>, 'level' | 'timeline' | 'undo'>;
 
 export const declarations: Readonly<Record<SingleKind, Declaration>> = types;
 
@@ -162,19 +162,17 @@ function admit<K extends CommandKind, C>(type: CommandType<K, C>, parts: Parts, 
   return checkScope(parts, typeof scope === 'function' ? scope(parts, command) : scope);
 }
 
+export function levelOfKind(_kind: SingleKind): number {
+  return MIN_LEVEL;
+}
+
 /** See CommandType.level. */
-export function levelOfKind(kind: SingleKind): number {
-  return types[kind].level;
+export function levelOfCommand(command: Command): number | undefined {
+  return command.kind === 'bulk' ? undefined : declaredLevel(command);
 }
 
-/** Returns the feature level that a command needs, for its kind and for its fields. */
-export function levelOfCommand(command: Command): number {
-  return command.kind === 'bulk' ? since.first : declaredLevel(command);
-}
-
-function declaredLevel<K extends SingleKind>(command: Of<K>): number {
-  const type = types[command.kind];
-  return Math.max(type.level, type.levelOfFields?.(command) ?? since.first);
+function declaredLevel<K extends SingleKind>(command: Of<K>): number | undefined {
+  return types[command.kind].level?.(command);
 }
 
 /** See CommandType.check. */

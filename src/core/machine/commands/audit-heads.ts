@@ -27,7 +27,6 @@ export interface AuditHeadsCommand {
 export const auditHeads: CommandType<'auditHeads', AuditHeadsCommand> = {
   ...asJson,
   missingPermission: () => need.admin,
-  level: since.users,
   scope: scopes.noNamespace,
   timeline: { omits: ['housekeeping'] },
   undo: hasNoEntry,

@@ -2,7 +2,7 @@
 
 import { unreachable } from '../../../base/assert.js';
 import { since } from '../../../base/levels.js';
-import { need, type VerbOf } from '../../model/grant.js';
+import { need } from '../../model/grant.js';
 import { message } from '../../model/messages/message.js';
 import type { Token } from '../../model/users.js';
 import { deriveToken, isExtension, type TokenDerivation } from '../auth/derived-tokens.js';
@@ -100,8 +100,6 @@ const grantsNothing: ReadonlySet<AuthChange['action']> = new Set([
 export const changeAuth: CommandType<'changeAuth', ChangeAuthCommand> = {
   toMessage: ({ change }) => ({ json: JSON.stringify(change) }),
   fromMessage: ({ json }) => ({ kind: 'changeAuth', change: JSON.parse(json) as AuthChange }),
-  level: since.users,
-  levelOfFields: ({ change }) => levelFor(change),
   /** Users manage their own password and tokens. A token may not, or it could extend its own access past its expiry. */
   missingPermission(permissions, { change }, { auth }, principal) {
     if (change.action === 'deriveToken' && change.parent === principal) return undefined;
@@ -146,34 +144,6 @@ export const changeAuth: CommandType<'changeAuth', ChangeAuthCommand> = {
  * The feature level that each verb requires. A member that does not know a verb would deny writes that other members
  * apply.
  */
-const levelOfVerb: Readonly<Record<VerbOf<'config'>, number>> = {
-  read: since.users,
-  write: since.users,
-  approve: since.proposals,
-  override: since.proposals,
-  secrets: since.secrets,
-};
-
-function levelFor(change: AuthChange): number {
-  if (change.action === 'rotateSigningKey') return since.sessionKeyRotation;
-  if (change.action === 'endSession') return since.logout;
-  if (change.action === 'announceExpiry') return since.tokenExpiry;
-  if (change.action === 'setPerson') return since.proposals;
-  if (change.action === 'setSaslPassword') return since.sasl;
-  if (change.action === 'syncSsoUser') return since.ssoUsers;
-  if ('settings' in change && (change.settings.sessionLifetimeMs || change.settings.disableDeviceFlow))
-    return since.loginSettings;
-  const isRule = change.action === 'addToken' && change.rule !== undefined;
-  if ('issuer' in change || isRule || change.action === 'deriveToken') return since.issuers;
-  if (change.action === 'addToken' && change.readsSecrets) return since.tokenExpiry;
-  const grants = 'grants' in change ? change.grants : [];
-  if (grants.some(({ kind }) => kind === 'node')) return since.agents;
-  const used = Object.entries(levelOfVerb).filter(([verb]) =>
-    grants.some((grant) => grant.kind === 'config' && grant.verb === verb),
-  );
-  return Math.max(since.users, ...used.map(([, level]) => level));
-}
-
 /** Returns the tokens that the change might revoke. Other changes delete only expired or outdated ones. */
 function tokensAtStake({ tokens }: AuthTable, change: AuthChange): Token[] {
   if (change.action === 'deleteIssuer') return tokens.all(({ derived }) => derived !== undefined);

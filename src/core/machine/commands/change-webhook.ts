@@ -1,7 +1,6 @@
 /** The command with which an administrator creates, changes or deletes a webhook. */
 
 import { since } from '../../../base/levels.js';
-import { isBotFormat } from '../../../base/webhooks.js';
 import { need } from '../../model/grant.js';
 import { message } from '../../model/messages/message.js';
 import type { Webhook, WebhookSettings } from '../../model/webhook.js';
@@ -29,8 +28,6 @@ export type ChangeWebhookCommand = WebhookChange & { readonly kind: 'changeWebho
 
 export const changeWebhook: CommandType<'changeWebhook', ChangeWebhookCommand> = {
   ...asJson,
-  level: since.webhooks,
-  levelOfFields: levelFor,
   missingPermission: () => need.admin,
   scope: scopes.noNamespace,
   timeline: { entries: ['webhook'], resources: (parts, { name }) => [stateOf(parts, name)], omits: ['housekeeping'] },
@@ -49,12 +46,6 @@ function stateOf({ webhooks }: Parts, name: string): ResourceState {
     fields: webhook && { format, events, namespaces, paused },
     hidden: { url, secret, botSecret },
   };
-}
-
-function levelFor(change: WebhookChange): number {
-  const { format, botSecret, events }: WebhookUpdate = 'settings' in change ? change.settings : {};
-  if (events?.some((type) => type === 'service.failover' || type === 'service.failback')) return since.regions;
-  return isBotFormat(format) || botSecret ? since.chatBots : since.webhooks;
 }
 
 export function webhookNotFound(name: string): ErrorResult {

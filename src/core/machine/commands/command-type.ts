@@ -44,13 +44,11 @@ export interface CommandType<K extends CommandKind, C> {
   toMessage(command: C): NonNullable<CommandIn[K]>;
   fromMessage(message: NonNullable<CommandOut[K]>): C;
   /**
-   * The feature level that every command of this kind needs. The write path rejects the command below it, and
-   * Call.execute waits for it first. It is no substitute for a check in `apply`, whose results at released levels must
-   * never change.
+   * Returns the feature level of a kind or a field that the last release lacks. The write path rejects the command below
+   * it, and Call.execute waits for it first. It is no substitute for a check in `apply`, whose results at released
+   * levels must never change.
    */
-  readonly level: number;
-  /** The feature level that a command's fields need. The higher of the two levels applies. */
-  levelOfFields?(command: C): number;
+  level?(command: C): number | undefined;
   /**
    * Returns a required permission that the caller lacks, or undefined if there is none. Not called for administrators.
    */

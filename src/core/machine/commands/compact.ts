@@ -21,8 +21,6 @@ export const compact: CommandType<'compact', CompactCommand> = {
     revision: revision as Revision,
     ...(tenant !== '' && { tenant: JSON.parse(tenant) as TenantHistory }),
   }),
-  level: since.first,
-  levelOfFields: ({ tenant }) => (tenant ? since.tenantHistory : since.first),
   scope: scopes.noNamespace,
   timeline: { omits: ['housekeeping'] },
   undo: hasNoEntry,

@@ -24,7 +24,6 @@ export interface ConfigForgetCommand {
 export const configForget: CommandType<'configForget', ConfigForgetCommand> = {
   toMessage: ({ kind: _, ...message }) => message,
   fromMessage: ({ namespace, key, version }) => ({ kind: 'configForget', namespace, key, version }),
-  level: since.secrets,
   /** Admin only: writers must not be able to hide what they wrote. */
   missingPermission: () => need.admin,
   scope: scopes.exempt('a leaked value must be erased at once'),

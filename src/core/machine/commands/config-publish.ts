@@ -1,4 +1,3 @@
-import { since } from '../../../base/levels.js';
 import { need, type RequiredPermission } from '../../model/grant.js';
 import { type Publication, requiredPermissions, type VersionLabel } from '../../model/publication.js';
 import { undoOfPublication } from '../changes/undo-rules.js';
@@ -28,8 +27,6 @@ export const configPublish: CommandType<'configPublish', ConfigPublishCommand> =
     ...publicationFromMessage(message),
     ...(message.override && { override: message.override }),
   }),
-  level: since.first,
-  levelOfFields: (command) => (command.override ? since.fullTimeline : isRollback(command) ? since.undo : since.first),
   complete: withCurrentTypes,
   validate(parts, command) {
     return isRollback(command)

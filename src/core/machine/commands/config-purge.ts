@@ -23,7 +23,6 @@ export const configPurge: CommandType<'configPurge', ConfigPurgeCommand> = {
   ...asJson,
   /** Admin only: writers must not be able to hide what they wrote. */
   missingPermission: () => need.admin,
-  level: since.stableHistory,
   // A purge removes the versions that an undo would restore.
   scope: (_parts, command) => scopes.ordinary([command]),
   timeline: {

@@ -1,5 +1,4 @@
 import { present } from '../../../base/assert.js';
-import { since } from '../../../base/levels.js';
 import { type ConfigVersion, configKey, historyKey, parseHistoryRecord } from '../../model/config-keys.js';
 import { need } from '../../model/grant.js';
 import { message } from '../../model/messages/message.js';
@@ -52,7 +51,6 @@ export const configRollback: CommandType<'configRollback', ConfigRollbackCommand
       return staleError(message('versionHasLayers', `${namespace}/${key}`, toVersion));
     return checkRollback(parts, publicationOf(parts, command), [target]);
   },
-  level: since.first,
   scope: (parts, command) =>
     scopeOfRollback(parts, publicationOf(parts, command), [{ ...command, version: command.toVersion }]),
   timeline: { entries: ['document', 'release'] },

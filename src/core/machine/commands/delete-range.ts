@@ -1,6 +1,5 @@
 /** The delete-range command, alone or inside a txn. */
 import { type Key, keyBytes, keyOf } from '../../../base/ids.js';
-import { since } from '../../../base/levels.js';
 import type { DeleteRange, DeleteRangeIn } from '../../../wire/proto/gen/internal.js';
 import type { KeyVersion } from '../../model/key-version.js';
 import { missingForKeys } from '../auth/key-permissions.js';
@@ -16,7 +15,6 @@ import type { CommandType } from './command-type.js';
 export const deleteRange: CommandType<'deleteRange', DeleteRangeCommand> = {
   toMessage: deleteRangeToMessage,
   fromMessage: deleteRangeFromMessage,
-  level: since.first,
   scope: scopes.noNamespace,
   timeline: { entries: ['instance'], omits: ['rawKeys'] },
   undo: undoOfInstance,

@@ -1,5 +1,4 @@
 import type { Key, LeaseId } from '../../../base/ids.js';
-import { since } from '../../../base/levels.js';
 import { need } from '../../model/grant.js';
 import { instanceKey, selfPreservationKey } from '../../model/registry-keys.js';
 import { undoOfInstance } from '../changes/undo-rules.js';
@@ -28,7 +27,6 @@ export const deregister: CommandType<'deregister', DeregisterCommand> = {
     instance,
     lease: lease as LeaseId,
   }),
-  level: since.first,
   scope: scopes.instances,
   timeline: { entries: ['instance'], omits: ['registrations'] },
   undo: undoOfInstance,

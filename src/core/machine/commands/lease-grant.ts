@@ -1,5 +1,4 @@
 import type { LeaseId } from '../../../base/ids.js';
-import { since } from '../../../base/levels.js';
 import { need } from '../../model/grant.js';
 import { scopes } from '../gate.js';
 import { grant } from '../leases/grant.js';
@@ -17,7 +16,6 @@ export interface LeaseGrantCommand {
 export const leaseGrant: CommandType<'leaseGrant', LeaseGrantCommand> = {
   toMessage: ({ id, ttlMs }) => ({ id, ttlMs }),
   fromMessage: ({ id, ttlMs }) => ({ kind: 'leaseGrant', id: id as LeaseId, ttlMs }),
-  level: since.first,
   scope: scopes.noNamespace,
   timeline: { omits: ['housekeeping'] },
   undo: hasNoEntry,

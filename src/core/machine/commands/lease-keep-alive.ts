@@ -1,5 +1,4 @@
 import type { LeaseId, Principal } from '../../../base/ids.js';
-import { since } from '../../../base/levels.js';
 import { need } from '../../model/grant.js';
 import { mayRenewLease } from '../auth/lease-permissions.js';
 import { scopes } from '../gate.js';
@@ -24,7 +23,6 @@ export const leaseKeepAlive: CommandType<'leaseKeepAlive', LeaseKeepAliveCommand
     ids: ids as LeaseId[],
     ...(principals.length > 0 && { principals: principals as Principal[] }),
   }),
-  level: since.first,
   scope: scopes.noNamespace,
   timeline: { omits: ['housekeeping'] },
   undo: hasNoEntry,

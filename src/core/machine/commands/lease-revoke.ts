@@ -1,5 +1,4 @@
 import type { LeaseId } from '../../../base/ids.js';
-import { since } from '../../../base/levels.js';
 import { need } from '../../model/grant.js';
 import { missingForLease } from '../auth/lease-permissions.js';
 import { undoOfInstance } from '../changes/undo-rules.js';
@@ -17,7 +16,6 @@ export interface LeaseRevokeCommand {
 export const leaseRevoke: CommandType<'leaseRevoke', LeaseRevokeCommand> = {
   toMessage: ({ id }) => ({ id }),
   fromMessage: ({ id }) => ({ kind: 'leaseRevoke', id: id as LeaseId }),
-  level: since.first,
   scope: scopes.noNamespace,
   timeline: { entries: ['instance'], omits: ['rawKeys', 'registrations', 'housekeeping'] },
   undo: undoOfInstance,

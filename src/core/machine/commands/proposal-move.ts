@@ -3,7 +3,6 @@
  */
 
 import { present } from '../../../base/assert.js';
-import { since } from '../../../base/levels.js';
 import { need } from '../../model/grant.js';
 import { type Message, message, nested, storedAt } from '../../model/messages/message.js';
 import {
@@ -65,18 +64,7 @@ type WithoutRemerged<C> = C extends unknown ? Omit<C, 'remerged'> : never;
 /** The versions that were published, if any. */
 type Moved = number[] | ErrorResult;
 
-const levelOfMove: Readonly<Record<ProposalMove['move'], number>> = {
-  approve: since.first,
-  withdraw: since.first,
-  due: since.first,
-  reject: since.proposalRejection,
-  resume: since.heldProposals,
-};
-
 export const proposalMove: CommandType<'proposalMove', ProposalMoveCommand> = {
-  // A proposal cannot exist below its feature level, so there is nothing to wait for.
-  level: since.first,
-  levelOfFields: ({ move }) => levelOfMove[move],
   toMessage({ remerged, ...command }) {
     if (!remerged) return asJson.toMessage(command);
     // Omit the document names from the log: the merged changes may already fill the command, and only the submitting

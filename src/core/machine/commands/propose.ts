@@ -61,7 +61,6 @@ export const propose: CommandType<'propose', ProposeCommand> = {
     terms: JSON.parse(terms) as ProposalTerms,
     replaces,
   }),
-  level: since.proposals,
   missingPermission: (permissions, command, parts) =>
     [
       ...permissionsFor(command.terms.override ? 'override' : 'write', command),

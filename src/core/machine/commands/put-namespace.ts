@@ -30,8 +30,6 @@ export interface PutNamespaceCommand {
 
 export const putNamespace: CommandType<'putNamespace', PutNamespaceCommand> = {
   ...asJson,
-  level: since.schemas,
-  levelOfFields: (command) => Math.max(levelFor(command), levelToEnforce(command)),
   missingPermission: () => need.admin,
   validate: (parts, { namespace, ifRevision }) => checkUnchanged(parts, namespaceKey(namespace), ifRevision),
   scope: scopes.exempt('administrators set the rules, including the freeze'),
@@ -62,13 +60,6 @@ function levelFor({ change: { approvals, merge }, policy, freeze }: PutNamespace
   if (policy) return since.releaseEvidence;
   if (merge !== undefined) return since.springMerge;
   return approvals === undefined ? since.schemas : since.proposals;
-}
-
-/** An older leader would store these rules, but ignore them. */
-function levelToEnforce({ policy }: PutNamespaceCommand): number {
-  const { requireTraffic, steps = [], tolerate } = policy?.rules ?? {};
-  if (tolerate) return since.requestOutcomes;
-  return requireTraffic || steps.some(({ approval }) => approval) ? since.canaryRules : since.first;
 }
 
 /** A freeze that replaces another keeps its start. */

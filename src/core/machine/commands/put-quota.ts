@@ -23,7 +23,6 @@ export interface PutQuotaCommand extends QuotaTarget {
 
 export const putQuota: CommandType<'putQuota', PutQuotaCommand> = {
   ...asJson,
-  level: since.quotas,
   missingPermission: () => need.admin,
   scope: scopes.exempt('a quota may be what ends an incident'),
   timeline: {

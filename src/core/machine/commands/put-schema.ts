@@ -33,8 +33,6 @@ export interface PutSchemaCommand extends SchemaName {
 
 export const putSchema: CommandType<'putSchema', PutSchemaCommand> = {
   ...asJson,
-  level: since.schemas,
-  levelOfFields: ({ rollback }) => (rollback ? since.fullTimeline : since.schemas),
   missingPermission: (permissions, command) => permissions.missing(coveredBy('write', command)),
   validate: (parts, command) =>
     checkUnchanged(parts, schemaKey(command.namespace, command.pattern), command.ifRevision) ??

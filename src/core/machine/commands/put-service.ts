@@ -49,8 +49,6 @@ export const putService: CommandType<'putService', PutServiceCommand> = {
     ...(rollback && { rollback }),
     ...(override && { override }),
   }),
-  level: since.first,
-  levelOfFields: ({ override }) => (override ? since.fullTimeline : since.first),
   validate({ keys }, { namespace, service, ifVersion }) {
     const actual = keys.index.get(settingsKey(namespace, service))?.version ?? 0;
     if (ifVersion === undefined || ifVersion === actual) return undefined;

@@ -2,7 +2,6 @@
 
 import { asBuffer } from '../../../base/bytes.js';
 import { keyBytes, keyOf, type LeaseId, NO_LEASE } from '../../../base/ids.js';
-import { since } from '../../../base/levels.js';
 import type { Put, PutIn } from '../../../wire/proto/gen/internal.js';
 import { message } from '../../model/messages/message.js';
 import { missingForPut } from '../auth/key-permissions.js';
@@ -22,7 +21,6 @@ import { hasNoEntry } from './command-type.js';
 export const put: CommandType<'put', PutCommand> = {
   toMessage: putToMessage,
   fromMessage: putFromMessage,
-  level: since.first,
   scope: scopes.noNamespace,
   timeline: { omits: ['rawKeys'] },
   undo: hasNoEntry,

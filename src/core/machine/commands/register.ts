@@ -42,7 +42,6 @@ export const register: CommandType<'register', RegisterCommand> = {
     lease: lease as LeaseId,
     ttlMs,
   }),
-  level: since.first,
   scope: scopes.instances,
   timeline: { entries: ['deployment', 'drain'], omits: ['registrations'] },
   undo: undoOfInstance,

@@ -1,6 +1,5 @@
 import { present } from '../../../base/assert.js';
 import type { Key } from '../../../base/ids.js';
-import { since } from '../../../base/levels.js';
 import { type Publication, requiredPermissions, type VersionLabel } from '../../model/publication.js';
 import { RELEASE_ROOT } from '../../model/releases/release.js';
 import type { ReleasePlan } from '../../model/releases/rollout.js';
@@ -28,7 +27,6 @@ export const releaseBegin: CommandType<'releaseBegin', ReleaseBeginCommand> = {
     ...publicationFromMessage(present(publication ?? undefined, 'a release command must contain a publication')),
     plan: JSON.parse(plan) as ReleasePlan,
   }),
-  level: since.canaryAnalysis,
   validate: checkPublication,
   scope: (_parts, { changes, plan }) => scopes.publishing(changes, plan),
   timeline: { entries: ['release'] },

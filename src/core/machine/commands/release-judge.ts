@@ -40,7 +40,6 @@ export interface ReleaseJudgeCommand {
 
 export const releaseJudge: CommandType<'releaseJudge', ReleaseJudgeCommand> = {
   ...asJson,
-  level: since.canaryAnalysis,
   scope: scopes.waits,
   timeline: { entries: ['document', 'release'], omits: ['housekeeping'] },
   undo: undoOfPublication,

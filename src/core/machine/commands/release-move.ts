@@ -1,5 +1,4 @@
 import { present } from '../../../base/assert.js';
-import { since } from '../../../base/levels.js';
 import { need, type RequiredPermission } from '../../model/grant.js';
 import { type Message, message } from '../../model/messages/message.js';
 import type { Permissions } from '../../model/permissions.js';
@@ -35,9 +34,6 @@ export interface ReleaseMoveCommand {
 
 export const releaseMove: CommandType<'releaseMove', ReleaseMoveCommand> = {
   ...asJson,
-  // A release cannot exist below its feature level, so there is nothing to wait for.
-  level: since.first,
-  levelOfFields: ({ move }) => (move === 'RESUME' ? since.canaryRules : since.first),
   validate(parts, { namespace, id, move, ifStep }) {
     const release = parts.releases.get(namespace, id);
     if (!release) return releaseNotFound(namespace, id);

@@ -49,7 +49,6 @@ interface Finish {
 
 export const removeNamespace: CommandType<'removeNamespace', RemoveNamespaceCommand> = {
   ...asJson,
-  level: since.namespaceRemoval,
   missingPermission: () => need.admin,
   validate(parts, command) {
     if (parts.level < since.namespaceRemoval) return failure('LEVEL_NOT_KNOWN', message('removalNotSupported'));

@@ -25,7 +25,6 @@ export type SecretKeysCommand = { readonly kind: 'secretKeys' } & (
 
 export const secretKeys: CommandType<'secretKeys', SecretKeysCommand> = {
   ...asJson,
-  level: since.secrets,
   /** Any writer may add a namespace's first data key, because it is created along with the first secret. */
   missingPermission: (permissions, command) =>
     command.action === 'add' && command.key.number === 1

@@ -1,7 +1,6 @@
 import { assert } from '../../../base/assert.js';
 import { type LeaseId, NO_LEASE } from '../../../base/ids.js';
 import { objectBytes } from '../../../base/json/json-object.js';
-import { since } from '../../../base/levels.js';
 import { type EvacuationRecord, type EvacuationStep, evacuationKey } from '../../model/evacuation.js';
 import { need } from '../../model/grant.js';
 import { grantFor, overlaps, parsePattern } from '../../model/service-pattern.js';
@@ -29,7 +28,6 @@ const REQUEST_TTL_MS = 120_000;
 
 export const setEvacuation: CommandType<'setEvacuation', SetEvacuationCommand> = {
   ...asJson,
-  level: since.evacuations,
   scope: scopes.exempt('an evacuation or a return may be what ends an incident'),
   timeline: { entries: ['failover'], omits: ['housekeeping'] },
   undo: undoOfFailover,

@@ -35,7 +35,6 @@ export const setHealth: CommandType<'setHealth', SetHealthCommand> = {
     lease: lease as LeaseId,
     ...(target !== 0 && { target }),
   }),
-  level: since.first,
   scope: scopes.instances,
   timeline: { omits: ['registrations'] },
   undo: hasNoEntry,

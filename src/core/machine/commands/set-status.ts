@@ -74,7 +74,6 @@ export const setStatus: CommandType<'setStatus', SetStatusCommand> = {
     const key = instanceKey(namespace, service, instance);
     return checkUnchanged(parts, isLive(parts.keys, key) ? key : statusOverrideKey(key), ifRevision);
   },
-  level: since.first,
   scope: scopes.instances,
   timeline: { entries: ['drain', 'override'], omits: ['registrations'] },
   undo: undoOfInstance,

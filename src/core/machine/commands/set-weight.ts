@@ -1,5 +1,4 @@
 import { parseObject } from '../../../base/json/json-object.js';
-import { since } from '../../../base/levels.js';
 import { need } from '../../model/grant.js';
 import { instanceBytes } from '../../model/instance.js';
 import { instanceKey, selfPreservationKey, weightKey } from '../../model/registry-keys.js';
@@ -30,7 +29,6 @@ export interface SetWeightCommand {
 
 export const setWeight: CommandType<'setWeight', SetWeightCommand> = {
   ...asJson,
-  level: since.weightOverrides,
   validate: (parts, { namespace, service, instance, ifRevision }) =>
     checkUnchanged(parts, weightKey(instanceKey(namespace, service, instance)), ifRevision),
   scope: scopes.instances,

@@ -5,8 +5,6 @@ import type { Key, LeaseId } from '../../../base/ids.js';
 import { since } from '../../../base/levels.js';
 import { ttlRoot } from '../../model/consul-keys.js';
 import { need } from '../../model/grant.js';
-import { DIRECTORY_LOCK_ROOT } from '../../model/ownership.js';
-import { NACOS_SERVICE_ROOT } from '../../model/registry-keys.js';
 import { missingForKeys, restrictTxn } from '../auth/key-permissions.js';
 import { undoOfInstance } from '../changes/undo-rules.js';
 import { LEASE_BYTES, memoryOfKey } from '../footprint.js';
@@ -18,15 +16,7 @@ import { reservedKey, touchesReserved } from '../kv/reserved.js';
 import type { Parts } from '../parts.js';
 import { checkTxnQuota } from '../quotas/txn-quota.js';
 import { resourcesOfTxn, scopeOfTxn } from '../registry/adapter-records.js';
-import type {
-  Compare,
-  DeleteRangeCommand,
-  ErrorResult,
-  Operation,
-  OperationResult,
-  TxnCommand,
-  TxnResult,
-} from '../types.js';
+import type { DeleteRangeCommand, ErrorResult, Operation, OperationResult, TxnCommand, TxnResult } from '../types.js';
 import { checkRawPut } from '../znodes/discovery/raw-puts.js';
 import type { CommandType } from './command-type.js';
 import { runDeleteRange } from './delete-range.js';
@@ -38,8 +28,6 @@ import { validateTxn } from './txn-validation.js';
 export const txn: CommandType<'txn', TxnCommand> = {
   toMessage: txnToMessage,
   fromMessage: txnFromMessage,
-  level: since.first,
-  levelOfFields: ({ ownsRecords, compares }) => (ownsRecords ? levelOfRecords(compares) : since.first),
   scope: scopeOfTxn,
   timeline: {
     entries: ['deployment', 'drain', 'override', 'instance', 'nacos', 'maintenance'],
@@ -290,10 +278,3 @@ class GrowthEstimate {
  * Returns the feature level of the records that an adapter's txn has read. It uses the reads, because a request that finds
  * no record writes nothing, but must be rejected too. Every txn on a directory reads its lock.
  */
-function levelOfRecords(compares: readonly Compare[]): number {
-  for (const { key } of compares) {
-    if (key.startsWith(DIRECTORY_LOCK_ROOT)) return since.directories;
-    if (key.startsWith(NACOS_SERVICE_ROOT)) return since.nacosServices;
-  }
-  return since.ownedRecords;
-}

@@ -24,7 +24,6 @@ export type WebhookReportCommand = WebhookReport & { readonly kind: 'webhookRepo
 export const webhookReport: CommandType<'webhookReport', WebhookReportCommand> = {
   ...asJson,
   missingPermission: () => need.admin,
-  level: since.webhooks,
   scope: scopes.noNamespace,
   timeline: { omits: ['housekeeping'] },
   undo: hasNoEntry,

@@ -37,7 +37,6 @@ export const znodeSession: CommandType<'znodeSession', ZnodeSessionCommand> = {
     passwordHash,
     ...(owner > 0 && { owner: owner as Principal }),
   }),
-  level: since.znodes,
   scope: scopes.noNamespace,
   timeline: { omits: ['rawKeys', 'registrations', 'housekeeping'] },
   undo: hasNoEntry,

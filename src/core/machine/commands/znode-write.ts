@@ -2,7 +2,6 @@
 import { present } from '../../../base/assert.js';
 import { asBuffer } from '../../../base/bytes.js';
 import { keyBytes, keyOf, type LeaseId } from '../../../base/ids.js';
-import { since } from '../../../base/levels.js';
 import type { ZnodeOperation as Message, ZnodeOperationIn as MessageIn } from '../../../wire/proto/gen/internal.js';
 import { permissionOf, type ZnodeCode, type ZnodeOperation } from '../../model/znode.js';
 import { packedAcl, unpackedAcl, type ZnodeIdentity } from '../../model/znode-acl.js';
@@ -38,7 +37,6 @@ export const znodeWrite: CommandType<'znodeWrite', ZnodeWriteCommand> = {
     identities,
     transactions: transactions.map(({ operations }) => operations.map(operationFromMessage)),
   }),
-  level: since.znodes,
   scope: scopes.noNamespace,
   timeline: { entries: ['deployment', 'drain', 'instance'], omits: ['rawKeys', 'registrations'] },
   undo: undoOfInstance,

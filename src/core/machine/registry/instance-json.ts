@@ -157,7 +157,7 @@ function sameEndpoint(a: InstanceFields, b: InstanceFields): boolean {
 
 /**
  * Returns the status reason and timestamp, which are kept from the previous registration if the status is unchanged.
- * Used only below feature level `since.marks`; for later levels, see instance-status-json.ts.
+ * Used only below feature level `since.statusOverrides`; for later levels, see instance-status-json.ts.
  */
 function statusSince(
   instance: InstanceFields,
@@ -173,7 +173,7 @@ function statusSince(
 
 /**
  * Returns the registration with a new status, or undefined if it is not a JSON object. Used only below feature level
- * `since.marks`.
+ * `since.statusOverrides`.
  */
 export function withStatus(json: Uint8Array, status: string, reason: string, atMs: number): Uint8Array | undefined {
   const instance = parseObject(json);

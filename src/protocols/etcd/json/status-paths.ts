@@ -1,5 +1,6 @@
 /** etcd-compatible HTTP endpoints for version and health. */
 import type { IncomingMessage, ServerResponse } from 'node:http';
+import { MIN_LEVEL } from '../../../base/levels.js';
 import { limits } from '../../../base/limits.js';
 import { queryOf } from '../../../net/http/target.js';
 import type { Calls } from '../../../server/call/calls.js';
@@ -12,6 +13,8 @@ import { etcdClusterVersion, etcdVersion } from '../version.js';
 type Problem = string | undefined;
 /** Health checks by name. An asynchronous check is canceled when the response closes. */
 type Checks = Readonly<Record<string, (response: ServerResponse) => Problem | Promise<Problem>>>;
+
+const belowMinLevel = `the member is below feature level ${MIN_LEVEL}; with a quorum, run "quorate cluster upgrade"`;
 
 /** @param isServing returns false while this member is starting or stopping, regardless of the cluster's state */
 export function serveStatusPaths(side: HttpServer, calls: Calls, isServing: () => boolean): void {
@@ -29,7 +32,8 @@ export function serveProbes(side: HttpServer, calls: Calls, isServing: () => boo
     data_corruption: () => corruptionOf(calls),
     serializable_read: () => {
       if (replica.hasSteppedAside()) return 'the member has stepped aside; see its alarms';
-      return calls.stopping || replica.isBehind ? 'the member is empty, recovering or stopping' : undefined;
+      if (calls.stopping || replica.lacksData) return 'the member is empty, recovering or stopping';
+      return replica.isBelowMinLevel ? belowMinLevel : undefined;
     },
     linearizable_read: (response) => {
       if (replica.differsFromMajority) return "the member's data has diverged from the majority";
@@ -83,6 +87,7 @@ async function healthProblem(calls: Calls, query: URLSearchParams, response: Ser
 
 function unreadyReason({ replica, balancer }: Calls): string {
   const { leader, lag } = replica.status();
+  if (replica.isBelowMinLevel && !replica.lacksData) return belowMinLevel;
   if (lag?.isDisconnected) return 'the member hears from the leader, but cannot send to it';
   const isTrailing = lag !== undefined || (balancer.isLagging && leader !== undefined);
   if (!isTrailing) return 'the member has no leader, or is starting or stopping';

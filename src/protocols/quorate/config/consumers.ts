@@ -17,7 +17,7 @@ import {
   checkSubscriber,
 } from '../../../core/model/validate.js';
 import type { ProcessExit } from '../../../replica/watch/reports.js';
-import type { Access, Member } from '../../../server/call/access.js';
+import type { Access } from '../../../server/call/access.js';
 import type { Call } from '../../../server/call/call.js';
 import { headerOf } from '../../../server/call/header.js';
 import type { UnaryCall } from '../../../server/call/unary-call.js';
@@ -140,7 +140,7 @@ function awaitAdoption<Res>(
         const polling = adoptionOf(listedStates(parts.flatMap(({ pollers }) => pollers ?? [])), query);
         const adoption = mergeAdoption([...parts, polling], mayHaveClients(replica, unreachable));
         const remainingMs = deadline - performance.now();
-        if (remainingMs <= 0 || isSettled(adoption, replica)) return call.reply(toResponse(adoption));
+        if (remainingMs <= 0 || isSettled(adoption)) return call.reply(toResponse(adoption));
         // A member that is silent cannot report that it is back.
         const change = adoption.silentMembers.length === 0 ? changes.next(responses) : undefined;
         const paced = Promise.all([change, sleep(limits.adoptionPollMs)]);
@@ -151,7 +151,7 @@ function awaitAdoption<Res>(
   poll();
 }
 
-function isSettled({ total, current, refused, silentMembers }: Uptake, { peerQueries }: Member): boolean {
+function isSettled({ total, current, refused, silentMembers }: Uptake): boolean {
   if (current + refused < total) return false;
-  return silentMembers.length === 0 || !peerQueries.isSupported;
+  return silentMembers.length === 0;
 }

@@ -124,7 +124,7 @@ export class RandomLog {
     const s = this.scene;
     const { level } = s.machine;
     const command = (level >= since.users ? this.setUp.shift() : undefined) ?? s.pick(this.drawn).draw(s);
-    if (levelOfCommand(command) > level) return [];
+    if ((levelOfCommand(command) ?? 0) > level) return [];
     const principal = this.principalOf(command);
     if (command.kind === 'bulk' || command.kind === 'znodeWrite') return [{ command, requestId: '', principal }];
     const context = s.maybe(level >= since.fullTimeline ? 0.2 : 0, { group: s.one('g', 'h'), commit: 'abc' });
