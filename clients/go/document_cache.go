@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// A document's label has a file of its own, because 0.5.0 reads the whole cache file as the value.
+// A document's label has a file of its own, so that the cache file holds the bare value.
 const labelSuffix = ".origin"
 
 type documentLabel struct {
@@ -80,7 +80,7 @@ func (d *Document[T]) saveCache(u update) error {
 // A document that was purged and created again has a lower version too, but a higher revision.
 func (d *Document[T]) keepIfLost(u update) {
 	held := d.stable
-	if u.Version >= held.Version || u.Revision == 0 || u.Revision >= held.Revision {
+	if u.Version >= held.Version || u.Revision >= held.Revision {
 		return
 	}
 	d.stable = update{}

@@ -54,7 +54,7 @@ type poll struct {
 type update struct {
 	Name, Tag string
 	Version   int64
-	Revision  int64 // 0 from older members.
+	Revision  int64
 	Release   int64 // Not 0 if the version has not been promoted.
 	Value     []byte
 	Instances []*target
@@ -69,7 +69,6 @@ type failure struct {
 type updates struct {
 	Documents, Services []update
 	StaleMs             int64 // The age of the member's state, or 0 if it has a quorum.
-	AcceptsOutcomes     bool
 }
 
 type pollResult struct {
@@ -108,10 +107,8 @@ type process struct {
 	// tidy is called between polls, and returns true if it has more to do.
 	tidy func(isCurrent bool) bool
 	// Only the goroutine that polls uses these.
-	isTidying       bool
-	fallbackUntil   time.Time
-	acceptsOutcomes bool // Older members reject a poll with outcomes.
-	polledServices  int  // The value of addedServices at the last successful poll.
+	isTidying      bool
+	polledServices int // The value of addedServices at the last successful poll.
 	// How many members have failed or were stale since the last current response, and addedServices then.
 	tried, triedServices int
 
@@ -316,12 +313,18 @@ func (p *process) run() {
 	}
 }
 
+func (p *process) send(ctx context.Context, next poll) (received updates, err error) {
+	req := request{method: http.MethodPost, path: p.path + "/poll", body: next, read: into(&received, isValid)}
+	req.wait, req.timeout = time.Duration(next.WaitMs)*time.Millisecond, p.timeout
+	next.WaitMs = 0
+	req.unheld = next
+	err = p.transport.do(ctx, p.transport.polls, req)
+	return received, err
+}
+
 // onPolled delivers the result of a poll, and returns the pause before the next.
 func (p *process) onPolled(documents, services []subscription, received updates, err error) time.Duration {
 	result, problem := pollResult{err: err, stale: time.Duration(received.StaleMs) * time.Millisecond}, err
-	if err == nil || statusOf(err) != 0 {
-		p.acceptsOutcomes = received.AcceptsOutcomes
-	}
 	if result.stale > 0 {
 		// Another member may be fresher, and this one serves no documents.
 		stale := p.transport.polls.member.Load().(member)
@@ -347,9 +350,7 @@ func (p *process) onPolled(documents, services []subscription, received updates,
 	}
 	p.deliver(documents, received.Documents)
 	p.isTidying = p.tidy(problem == nil)
-	if time.Now().Before(p.fallbackUntil) {
-		return fallbackInterval
-	} else if _, isAwaited := p.patience(); isAwaited && result.stale > 0 && !result.isOutage {
+	if _, isAwaited := p.patience(); isAwaited && result.stale > 0 && !result.isOutage {
 		return 0
 	}
 	return pause
@@ -363,16 +364,13 @@ func (p *process) prepare(interrupt context.CancelFunc) (next poll, documents, s
 	default:
 	}
 	next, p.next.counts, p.isWoken = p.next, counts{}, false
-	if !p.acceptsOutcomes {
-		next.Outcomes = nil
-	}
 	next.Documents, next.Services = reportsOf(p.documents), reportsOf(p.services)
 	isNew := slices.ContainsFunc(slices.Concat(next.Documents, next.Services), func(r report) bool { return r.Tag == "" })
 	// A member without a quorum then says so at once. An exit must reach a member that has one.
 	next.AllowStale = (len(p.services) > 0 || isNew) && next.Exit == nil
 	// A request that is not held finds a responsive member sooner.
 	isNew = isNew || p.addedServices > p.polledServices
-	if !isNew && !p.isTidying && !next.Leaving && p.retries.err() == nil && !time.Now().Before(p.fallbackUntil) {
+	if !isNew && !p.isTidying && !next.Leaving && p.retries.err() == nil {
 		next.WaitMs, p.interrupt = pollWait.Milliseconds(), interrupt
 	}
 	return next, p.documents, p.services, p.addedServices

@@ -36,9 +36,6 @@ var clusterIdentity = regexp.MustCompile(`^[0-9a-z-]{1,64}$`)
 type object = map[string]any
 
 type request struct {
-	query, etag string
-	// If set, this reads the response in place of read.
-	readRaw      func(status int, etag string, content []byte) error
 	method, path string
 	body         any
 	read         func([]byte) error   // Returns an error if the response is malformed.
@@ -68,7 +65,7 @@ type transport struct {
 	tokenFile          string
 	token              atomic.Value
 	hasCheckedLoopback atomic.Bool
-	cluster            atomic.Value // The identity that a member last reported. Members before 0.6.0 report none.
+	cluster            atomic.Value // The identity that a member last reported.
 }
 
 func newTransport(config Config) (*transport, error) {
@@ -285,7 +282,7 @@ func (t *transport) send(ctx context.Context, via *channel, endpoint int64, trie
 func (t *transport) exchange(ctx context.Context, via *channel, to member, r request, body []byte) error {
 	endpoint := t.endpoints[to.endpoint]
 	target := endpoint.url
-	if target.Path, target.RawQuery = "/api/v1/"+r.path, r.query; r.method == http.MethodGet {
+	if target.Path = "/api/v1/" + r.path; r.method == http.MethodGet {
 		body = nil
 	}
 	req, err := http.NewRequestWithContext(ctx, r.method, target.String(), bytes.NewReader(body))
@@ -295,9 +292,6 @@ func (t *transport) exchange(ctx context.Context, via *channel, to member, r req
 	req.Header.Set("Content-Type", "application/json")
 	// This header is not sent. It lets net/http retry if the member has closed the idle connection.
 	req.Header["Idempotency-Key"] = nil
-	if r.etag != "" {
-		req.Header.Set("If-None-Match", `"`+r.etag+`"`)
-	}
 	if token := t.token.Load().(string); token != "" {
 		req.Header.Set("Authorization", "Bearer "+token)
 	}
@@ -320,9 +314,6 @@ func (t *transport) exchange(ctx context.Context, via *channel, to member, r req
 	content, err := io.ReadAll(http.MaxBytesReader(nil, res.Body, maxResponseBytes))
 	if err != nil {
 		return err
-	}
-	if r.readRaw != nil {
-		return r.readRaw(res.StatusCode, strings.Trim(res.Header.Get("ETag"), `"`), content)
 	}
 	return r.check(res.StatusCode, content)
 }

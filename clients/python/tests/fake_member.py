@@ -40,7 +40,7 @@ class FakeMember(ThreadingHTTPServer):
             self.changed.notify_all()
 
     def put(self, name, text, version=1):
-        self.publish(name, version=version, value=base64.b64encode(text.encode()).decode())
+        self.publish(name, version=version, revision=version, value=base64.b64encode(text.encode()).decode())
 
     def list(self, name, **shares):
         fields = {"address": "127.0.0.1", "port": 1, "zone": "", "version": "", "weight": 1, "metadata": {}}
@@ -72,7 +72,7 @@ class FakeMember(ThreadingHTTPServer):
             known = [(self.updates[each["name"]], each) for each in reports if each["name"] in self.updates]
             return [update for update, report in known if update["tag"] != report["tag"]]
 
-        return {"acceptsOutcomes": True} | {kind: news(poll[kind]) for kind in ("documents", "services")}
+        return {kind: news(poll[kind]) for kind in ("documents", "services")}
 
 
 class _Handler(BaseHTTPRequestHandler):

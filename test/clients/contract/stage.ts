@@ -86,7 +86,6 @@ export class Stage {
       const program = new Program([...launcher, ...launch.command], directory, {
         ...{
           QUORATE_ENDPOINTS: endpoints,
-          EXPLICIT_ENDPOINTS: endpoints,
           PORT: String(await this.fixtures.freePort()),
         },
         ...(options.service === undefined && { QUORATE_CONSUMER: `worker-${this.programs.length + 1}` }),

@@ -73,7 +73,7 @@ def read_document(members: Members, name: str, path: Path) -> tuple[bytes, Cache
 
 
 def write_document(members: Members, name: str, path: Path, body: bytes, version: int, revision: int) -> None:
-    """The label has a file of its own, because older libraries expect the bare value."""
+    """The label has a file of its own, so that the cache file holds the bare value."""
     label = label_of(members, name, time.time()) | {"sha256": hashlib.sha256(body).hexdigest()}
     label |= {"version": version, "revision": revision}
     replace_file(path, body)

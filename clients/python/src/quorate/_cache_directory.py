@@ -9,7 +9,7 @@ from pathlib import Path
 from urllib.parse import quote, unquote
 
 from ._cache import TEMPORARY_PREFIX, Cache
-from ._channel import Channel, Response, json_of
+from ._channel import Channel
 from ._errors import QuorateError
 from ._members import Members
 
@@ -62,10 +62,15 @@ class CacheDirectory:
             # A process was killed during a write.
             file.unlink()
         elif file == self.file_of(name) and self._is_own(file, name):
-            is_empty = channel.get(f"services/{quote(name)}/instances", "", _is_empty)
-            if is_empty is None:
+            path = f"services/{quote(name)}/instances"
+            try:
+                is_empty = channel.request("GET", path, None, lambda body: body["instances"] == [])
+            except QuorateError as error:
+                if error.status is None:
+                    raise
                 self._rejected.add(name)
-            elif not is_empty:
+                return
+            if not is_empty:
                 # Other processes that share the directory need not ask too.
                 os.utime(file)
             elif name not in followed and self._is_old(file):
@@ -79,11 +84,3 @@ class CacheDirectory:
         cached = json.loads(file.read_bytes())
         is_labeled = "instances" in cached and "endpoints" in cached
         return is_labeled and not Cache(self._members, name, file, cached).mismatch()
-
-
-def _is_empty(response: Response, hint: str) -> bool | None:
-    """Returns None if the member rejects the request."""
-    try:
-        return bool(json_of(response, hint)["instances"] == [])
-    except QuorateError:
-        return None

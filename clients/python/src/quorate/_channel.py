@@ -28,13 +28,11 @@ class _Request(NamedTuple):
     method: str
     path: str
     data: bytes
-    etag: str = ""
 
 
-class Response(NamedTuple):
+class _Response(NamedTuple):
     status: int
     content: bytes
-    etag: str
 
 
 class Interrupted(QuorateError):
@@ -63,18 +61,19 @@ class Channel:
 
         `read` converts the JSON response, and raises an exception if it is malformed. `end` is a monotonic deadline.
         """
-        request = _Request(method, path, json.dumps(body).encode())
-        return self._run(request, lambda response, hint: read(json_of(response, hint)), wait, end)
+        request = _Request(method, path, b"" if body is None else json.dumps(body).encode())
+        if not self._lock.acquire(timeout=-1 if end == math.inf else max(0, end - time.monotonic())):
+            raise Round(self._members).error
+        try:
+            return self._try_members(request, read, wait, end)
+        finally:
+            self._lock.release()
 
     def post_to(self, target: Target, path: str, body: object, read: Callable[[Any], T], wait: float, end: float) -> T:
         """Tries one member. Raises QuorateError for a rejection, and another exception if the member has failed."""
         request = _Request("POST", path, json.dumps(body).encode())
         with self._lock:
-            return self._try(target, request, lambda response, hint: read(json_of(response, hint)), wait, end)
-
-    def get(self, path: str, etag: str, read: Callable[[Response, str], T]) -> T:
-        """Sends a conditional GET. `read` also gets a hint to add to a rejection."""
-        return self._run(_Request("GET", path, b"", etag), read, 0, math.inf)
+            return self._try(target, request, read, wait, end)
 
     @property
     def members(self) -> Members:
@@ -104,15 +103,7 @@ class Channel:
             with suppress(OSError):
                 os.close(self._socket.detach())
 
-    def _run(self, request: _Request, read: Callable[[Response, str], T], wait: float, end: float) -> T:
-        if not self._lock.acquire(timeout=-1 if end == math.inf else max(0, end - time.monotonic())):
-            raise Round(self._members).error
-        try:
-            return self._try_members(request, read, wait, end)
-        finally:
-            self._lock.release()
-
-    def _try_members(self, request: _Request, read: Callable[[Response, str], T], wait: float, end: float) -> T:
+    def _try_members(self, request: _Request, read: Callable[[Any], T], wait: float, end: float) -> T:
         attempts = Round(self._members)
         while time.monotonic() < end and (target := attempts.next_target()):
             try:
@@ -124,7 +115,7 @@ class Channel:
                 self._on_failover(target)
         raise attempts.error
 
-    def _try(self, target: Target, request: _Request, read: Callable[[Response, str], T], wait: float, end: float) -> T:
+    def _try(self, target: Target, request: _Request, read: Callable[[Any], T], wait: float, end: float) -> T:
         token_problem = self._members.reread_token()
         try:
             response = self._exchange(target, request, wait, end)
@@ -132,7 +123,7 @@ class Channel:
                 self._drop_spares()
             elif spare := self._slow.pop(target, None):
                 spare.close()
-            return read(response, token_problem)
+            return read(_json_of(response, token_problem))
         except QuorateError:
             raise
         except Exception as error:
@@ -144,7 +135,7 @@ class Channel:
                 self._members.responsive -= {target.url}
             raise
 
-    def _exchange(self, target: Target, request: _Request, wait: float, end: float) -> Response:
+    def _exchange(self, target: Target, request: _Request, wait: float, end: float) -> _Response:
         if (spare := self._slow.get(target)) and spare.task.join(0):
             self._disconnect()
             self.target, self._socket, self._slow[target] = target, spare.take(), None
@@ -183,11 +174,9 @@ class Channel:
             secure.do_handshake()
         return self._socket
 
-    def _send(self, connection: socket.socket, target: Target, request: _Request, end: float) -> Response:
-        method, path, data, etag = request
+    def _send(self, connection: socket.socket, target: Target, request: _Request, end: float) -> _Response:
+        method, path, data = request
         lines = [f"{method} /api/v1/{path} HTTP/1.1", f"Host: {target.url.netloc}", "Content-Type: application/json"]
-        if etag:
-            lines.append(f'If-None-Match: "{etag}"')
         if self._members.token:
             lines.append(f"Authorization: Bearer {self._members.token}")
         self._limit(connection, end)
@@ -207,7 +196,7 @@ class Channel:
                 raise HTTPException("the response is incomplete")
         if response.will_close:
             self._disconnect()
-        return Response(response.status, bytes(body), response.getheader("ETag", "").strip('"'))
+        return _Response(response.status, bytes(body))
 
     def _limit(self, connection: socket.socket, end: float) -> None:
         if self.is_interrupted:
@@ -255,9 +244,9 @@ def _after(wait: float) -> float:
     return time.monotonic() + wait + TIMEOUT_SECONDS
 
 
-def json_of(response: Response, token_problem: str) -> Any:
+def _json_of(response: _Response, token_problem: str) -> Any:
     """Raises QuorateError for a rejection, and another exception for a response that no working member sends."""
-    status, content, _ = response
+    status, content = response
     if status == 200:
         return json.loads(content)
     if 400 <= status < 500 and status not in (408, 429):

@@ -24,10 +24,10 @@ def bucket_of(seconds: float) -> int:
     return min((int(seconds * 1000) // 4).bit_length(), BUCKETS - 1)
 
 
-def report_of(cells: list[int], with_outcomes: bool) -> dict[str, Any]:
+def report_of(cells: list[int]) -> dict[str, Any]:
     """Returns the fields of a poll."""
     report: dict[str, Any] = {"calls": sum(cells), "errors": cells[_OWN_ERRORS] + cells[FAILED] + cells[HUNG]}
-    if with_outcomes and (calls := sum(cells[SUCCEEDED:])):
+    if calls := sum(cells[SUCCEEDED:]):
         durations = cells[_HISTOGRAM:]
         while durations and not durations[-1]:
             durations.pop()

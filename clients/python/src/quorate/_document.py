@@ -26,7 +26,6 @@ class _Version(NamedTuple):
     number: int
     body: bytes
     is_canary: bool = False
-    # 0 from older members.
     revision: int = 0
 
 
@@ -141,7 +140,7 @@ class Document(Generic[T]):
     def _read(self, update: Any) -> _Version:
         if not isinstance(update["version"], int) or not 0 < update["version"] < 1 << 53:
             raise ValueError("invalid version")
-        if not isinstance(revision := update.get("revision", 0), int):
+        if not isinstance(revision := update["revision"], int):
             raise ValueError("invalid revision")
         body = base64.b64decode(update["value"], validate=True)
         return _Version(update["version"], body, bool(update.get("release")), revision)
@@ -237,7 +236,7 @@ class Document(Generic[T]):
             return
         held, cache = self._stable
         # A document that was purged and created again has a lower version too, but a higher revision.
-        if arrived.number >= held.number or not 0 < arrived.revision < held.revision:
+        if arrived.number >= held.number or arrived.revision >= held.revision:
             return
         self._stable = None
         if cache and not cache.is_usable():

@@ -9,7 +9,7 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager, suppress
 from typing import Any, NamedTuple, Protocol
 
-from . import _fallback, _threads, _uwsgi
+from . import _threads, _uwsgi
 from ._cache import Cache
 from ._channel import Channel, Interrupted
 from ._counts import Counts, report_of
@@ -105,8 +105,6 @@ class Process:
         # Both last until the next current response.
         self.is_in_outage = self.lacks_quorum = False
         self._obstacle = ""
-        # Older members reject a poll with outcomes.
-        self._accepts_outcomes = False
         self._reset()
         self._check_setup()
 
@@ -129,16 +127,11 @@ class Process:
         self._sent: list[Subscription] | None = None
         self._exit: Exit | None = None
         self._is_leaving = False
-        self._fallback_until = 0.0
 
     @property
     def error(self) -> QuorateError:
         """Why there is no current response."""
         return self._round.error if self._round.lacks_quorum else self._retries.error or self._round.error
-
-    @property
-    def _is_falling_back(self) -> bool:
-        return time.monotonic() < self._fallback_until
 
     def is_time_for(self, cache: Cache) -> bool:
         """Returns True once a cache has waited long enough. The others then need not wait again."""
@@ -314,7 +307,7 @@ class Process:
             self._polls.is_interrupted = False
             self._sent = subscriptions = self._subscriptions
             counts = self.counts.take()
-            body = self._next_body() | report_of(counts, self._accepts_outcomes)
+            body = self._next_body() | report_of(counts)
             self._is_held = body["waitMs"] > 0
         try:
             stale, updates = self._send(target, body, subscriptions)
@@ -334,7 +327,7 @@ class Process:
             if body["leaving"]:
                 return None
             self._is_tidying = self.tidy(self._polls)
-            return _fallback.INTERVAL_SECONDS if self._is_falling_back else PAUSE_SECONDS
+            return PAUSE_SECONDS
         # Another member may be fresher, and this one serves no documents.
         is_last, self.lacks_quorum = self._round.is_last(target), True
         self._round.fail(target, NoQuorum())
@@ -355,17 +348,14 @@ class Process:
             body["allowStale"] = True
         # A request that is not held finds a responsive member sooner.
         is_settled = has_tags and self._polled is self._subscriptions and not self._is_leaving
-        is_failing = self._retries.error or self._round.failures or self._is_falling_back
+        is_failing = self._retries.error or self._round.failures
         can_wait = is_settled and not is_failing and not self._is_tidying and not self.members.has_unpatched_tls
         return body | {"waitMs": POLL_SECONDS * 1000 if can_wait else 0}
 
     def _send(self, target: Target, body: dict[str, Any], subscriptions: list[Subscription]) -> tuple[float, _Updates]:
         def read(response: Any) -> tuple[float, _Updates]:
-            self._accepts_outcomes = response.get("acceptsOutcomes") is True
             return _age_of(response), _read_updates(response, subscriptions)
 
-        if self._is_falling_back:
-            return read(_fallback.poll(self._polls, body))
         wait, limit = body["waitMs"] / 1000, math.inf
         if any(each._awaits_fresher for each in subscriptions):
             limit = FRESHER_ATTEMPT_SECONDS
@@ -393,14 +383,10 @@ class Process:
 
     def _end_round(self, error: Exception) -> float | None:
         """Handles a rejection, or the failure of all members. Returns the same as `_poll`."""
-        if not self._is_falling_back and _fallback.is_needed(error):
-            self._round, self._fallback_until = Round(self.members), time.monotonic() + _fallback.RETRY_SECONDS
-            return 0
         pause = self._retries.failed(error)
-        self.lacks_quorum, self._round, self._fallback_until = self._round.lacks_quorum, Round(self.members), 0
+        self.lacks_quorum, self._round = self._round.lacks_quorum, Round(self.members)
         is_rejected = isinstance(error, QuorateError) and error.status is not None
         self.is_in_outage |= not is_rejected
-        self._accepts_outcomes &= not is_rejected
         if not self._is_leaving:
             # Members would take old counts for recent ones.
             self.counts.take()

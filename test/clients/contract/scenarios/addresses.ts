@@ -20,7 +20,6 @@ export const addresses: readonly Scenario[] = [
     name: 'leaves the addresses of a DNS name whose members are cut off',
     covers: ['tries every address of a DNS name'],
     except: ['Uses gRPC'],
-    after: { libraries: '0.10.0' },
     async run(s) {
       const { service, oldest, old, current } = await s.fixtures.partitioned();
       const [hosts, port] = [['127.0.0.1', '127.0.0.2', '127.0.0.3'], await s.fixtures.freePort()];
@@ -42,7 +41,6 @@ export const addresses: readonly Scenario[] = [
   {
     name: 'warns about a wildcard address, and registers it',
     covers: ['is a wildcard'],
-    after: { libraries: '0.10.0' },
     async run(s) {
       for (const address of ['0.0.0.0', '::']) {
         const program = await s.start({ service: s.web, env: { QUORATE_ADDRESS: address } });
@@ -55,7 +53,6 @@ export const addresses: readonly Scenario[] = [
   {
     name: 'warns once about a loopback address, unless an endpoint is on loopback too',
     covers: ['on loopback while no endpoint is'],
-    after: { libraries: '0.10.0' },
     async run(s) {
       const warnings = (log: string) => log.match(/WARN.*is on loopback but the cluster is not/g)?.length ?? 0;
       // This network namespace has no routes, so nothing is sent.

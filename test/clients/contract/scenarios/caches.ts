@@ -62,7 +62,6 @@ export const caches: readonly Scenario[] = [
   {
     name: 'closing waits for the files',
     covers: ['Closing the client waits for'],
-    after: { libraries: '0.5.0' },
     async run(s) {
       await s.add('a');
       // A job gets its last two commands together, so that no time passes between them.
@@ -77,7 +76,6 @@ export const caches: readonly Scenario[] = [
   {
     name: 'one shared endpoint is enough, and the use is logged with its age',
     covers: ['is logged as a warning, with its age', 'shares an endpoint'],
-    after: { libraries: '0.5.0' },
     async run(s) {
       const startedMs = Date.now();
       await fillCache(s, { via: await s.threeMembers() });
@@ -94,7 +92,6 @@ export const caches: readonly Scenario[] = [
   {
     name: 'files that share no endpoint are ignored while no member is reachable',
     covers: ['shares no endpoint', 'as if there were no file'],
-    after: { libraries: '0.5.0' },
     isSlow: true,
     async run(s) {
       await fillCache(s);
@@ -109,7 +106,6 @@ export const caches: readonly Scenario[] = [
   {
     name: 'files of another cluster are ignored, even at the same endpoint, and are replaced',
     covers: ['has responded, and is another one', 'names its cluster'],
-    after: { libraries: '0.5.0', members: '0.5.0' },
     async run(s) {
       await fillCache(s);
       const { admin, endpoint } = await s.fixtures.other();
@@ -128,7 +124,6 @@ export const caches: readonly Scenario[] = [
   {
     name: 'files of another cluster are ignored if that cluster has no quorum',
     covers: ['has responded, and is another one'],
-    after: { libraries: '0.5.0', members: '0.5.0' },
     async run(s) {
       const site = await s.fixtures.partitioned();
       const member = await s.proxy(site, (await s.fixtures.main()).endpoint);
@@ -143,7 +138,6 @@ export const caches: readonly Scenario[] = [
   {
     name: 'a restored cluster is the same one, even at another endpoint',
     covers: ['has responded, and is the same one', 'restored from a backup'],
-    after: { members: '0.5.0' },
     async run(s) {
       const { original, copy } = await s.fixtures.restored();
       await s.put('one', original.admin);
@@ -157,7 +151,6 @@ export const caches: readonly Scenario[] = [
     (state): Scenario => ({
       name: `a ${state} program warns of a version that a restore has lost, and keeps a copy`,
       covers: ['If a restore takes a document back'],
-      after: { libraries: '0.5.0', members: '0.5.0' },
       async run(s) {
         const { original, copy } = await s.fixtures.restored();
         const member = await s.proxy(original);
@@ -180,7 +173,6 @@ export const caches: readonly Scenario[] = [
   {
     name: 'no copy is kept of a canary version that is rolled back, or of a purged document',
     covers: ['If a restore takes a document back'],
-    after: { members: '0.5.0' },
     async run(s) {
       const program = await s.watching({ file: cacheFile });
       await s.put('two');
@@ -202,7 +194,6 @@ export const caches: readonly Scenario[] = [
   {
     name: "another document's file is ignored",
     covers: ['is for another document'],
-    after: { libraries: '0.5.0' },
     async run(s) {
       await fillCache(s);
       const name = `${s.namespace}/other`;

@@ -91,18 +91,15 @@ function untilRenewed({ requests }: MemberProxy): Promise<void> {
   return expectSoon(() => assert.ok(isRenewed(), 'the lease is not renewed'));
 }
 
-const fromEnvironment = { EXPLICIT_ENDPOINTS: undefined };
-
 export const connecting: readonly Scenario[] = [
   {
     name: 'reads QUORATE_ENDPOINTS, and an explicit option wins',
     covers: ['Every member, separated by commas', 'An explicit option wins'],
-    after: { libraries: '0.5.0' },
     async run(s) {
       const [down, other] = [await s.proxy(), await s.fixtures.other()];
       down.refuse();
       await s.put('explicit', other.admin);
-      const program = await s.start({ via: [down, s.member], env: fromEnvironment });
+      const program = await s.start({ via: [down, s.member] });
       assert.equal(await program.run('watch', { name: s.document }), 'one');
       await program.run('connect', { endpoints: [other.endpoint] });
       assert.equal(await program.run('watch', { name: s.document }), 'explicit');
@@ -111,12 +108,11 @@ export const connecting: readonly Scenario[] = [
   {
     name: 'QUORATE_CACERT enables TLS, and is reread',
     covers: ['It is reread for every connection'],
-    after: { libraries: '0.5.0' },
     async run(s) {
       const { env } = await s.login([`config read ${s.document}`]);
       await s.write('ca.crt', (await authority()).cert);
       const via = [await s.fixtures.secure()];
-      const program = await s.start({ via, env: { ...env, ...fromEnvironment, QUORATE_CACERT: 'ca.crt' } });
+      const program = await s.start({ via, env: { ...env, QUORATE_CACERT: 'ca.crt' } });
       await assert.rejects(program.picks(s.db), /certif|PKIX/i);
       await s.write('ca.crt', await readFile(env.QUORATE_CACERT));
       assert.equal(await program.run('watch', { name: s.document }), 'one');
@@ -192,7 +188,6 @@ export const connecting: readonly Scenario[] = [
     (isSecure): Scenario => ({
       name: `reaches a member that takes 5 s to accept a connection, ${isSecure ? 'with' : 'without'} TLS`,
       covers: ['is slow to accept'],
-      after: { libraries: '0.9.0' },
       isSlow: true,
       async run(s) {
         const { admin = s.admin, env = {} } = isSecure ? await s.login([`config read ${s.document}`]) : {};
@@ -208,7 +203,6 @@ export const connecting: readonly Scenario[] = [
   {
     name: 'leaves a failed member alone until it needs it again',
     covers: ['does not dial the member that it left'],
-    after: { libraries: '0.7.0' },
     async run(s) {
       const [first, second] = [s.member, await s.proxy()];
       second.refuse();
@@ -248,7 +242,6 @@ export const connecting: readonly Scenario[] = [
   {
     name: "a request's retry of a failed member does not take the poll back there",
     covers: ['does not dial the member that it left'],
-    after: { libraries: '0.7.0' },
     except: ['Uses gRPC'],
     async run(s) {
       const [first, second] = [s.member, await s.proxy()];

@@ -74,7 +74,6 @@ export const counts: readonly Scenario[] = [
   {
     name: 'every request has one outcome, and one that takes far longer than usual is hung',
     covers: ['No response has started', 'The *limit*', 'a histogram', "A server's outgoing calls"],
-    after: { libraries: '0.5.0', members: '0.5.0' },
     each: 'servers',
     isSlow: true,
     async run(s) {
@@ -97,9 +96,8 @@ export const counts: readonly Scenario[] = [
     },
   },
   {
-    name: 'calls have outcomes, which a member gets only if it accepts them',
-    covers: ['and is refused if', 'Older members reject'],
-    after: { libraries: '0.5.0', members: '0.5.0' },
+    name: 'calls have outcomes',
+    covers: ['and is refused if'],
     each: 'callers',
     async run(s) {
       const [program] = await Promise.all([s.watching(), s.addServer('a')]);
@@ -107,19 +105,6 @@ export const counts: readonly Scenario[] = [
       await program.call(s.db, '/hang', 1_000);
       await s.expectCounts(4, 2, 'one call of each outcome');
       await ifPrompt(() => assert.deepEqual(outcomesOf(s), { calls: 4, refused: 1, hung: 1, timed: 1, slow: 0 }));
-      // Over gRPC, older members ignore unknown fields.
-      if (s.library === 'TypeScript') return;
-
-      let polls = 0;
-      s.member.inject((response) => {
-        polls++;
-        response.writeHead(200, { 'content-type': 'application/json' });
-        response.end('{"documents":[],"services":[]}');
-      });
-      await expectSoon(() => assert.ok(polls > 2, 'too few polls'));
-      await program.call(s.db);
-      await expectSoon(() => assert.equal(s.member.counts.calls, 1));
-      assert.equal(s.member.takeOutcomes(), undefined);
     },
   },
   {
@@ -140,7 +125,6 @@ export const counts: readonly Scenario[] = [
   {
     name: 'a stream is an error if its body fails, but not if its caller leaves',
     covers: ['after the response has started', 'also in the middle of the body'],
-    after: { libraries: '0.5.0' },
     each: 'servers',
     async run(s) {
       const program = await s.serving();
@@ -153,7 +137,6 @@ export const counts: readonly Scenario[] = [
   {
     name: 'requests that hang until their callers time out are errors',
     covers: ['even if the handler never returns', 'counted at most once'],
-    after: { libraries: '0.5.0' },
     except: ['Cannot see disconnects'],
     each: 'servers',
     async run(s) {
@@ -169,7 +152,6 @@ export const counts: readonly Scenario[] = [
   {
     name: 'a fast server counts short timeouts as errors, but not early disconnects',
     covers: ['The *disconnect threshold*'],
-    after: { libraries: '0.5.0' },
     except: ['Cannot see disconnects'],
     each: 'servers',
     async run(s) {
@@ -185,7 +167,6 @@ export const counts: readonly Scenario[] = [
   {
     name: 'after an early disconnect, a request is hung only if its handler never ends',
     covers: ['The caller disconnects sooner'],
-    after: { libraries: '0.5.0' },
     except: ['Cannot see disconnects'],
     each: 'servers',
     isSlow: true,
@@ -202,7 +183,6 @@ export const counts: readonly Scenario[] = [
   {
     name: 'a handler that never ends is hung even if its caller leaves at once',
     covers: [],
-    after: { libraries: '0.5.0' },
     except: ['Cannot see handlers return'],
     each: 'servers',
     isSlow: true,
@@ -217,7 +197,6 @@ export const counts: readonly Scenario[] = [
   {
     name: 'frequent early disconnects are errors if the requests are slow, even if their handlers are canceled',
     covers: ['*Short timeouts*'],
-    after: { libraries: '0.5.0' },
     except: ['Cannot see disconnects'],
     each: 'servers',
     async run(s) {
@@ -235,7 +214,6 @@ export const counts: readonly Scenario[] = [
   {
     name: 'a request that hangs with its body unread is an error too',
     covers: ['has not read the body'],
-    after: { libraries: '0.5.0' },
     except: ['Cannot see disconnects'],
     each: 'servers',
     isSlow: true,
@@ -249,7 +227,6 @@ export const counts: readonly Scenario[] = [
   {
     name: 'a request that hangs after its body was decoded is an error',
     covers: [],
-    after: { libraries: '0.5.0' },
     each: 'servers',
     async run(s) {
       const program = await s.serving();
@@ -287,7 +264,6 @@ export const counts: readonly Scenario[] = [
   {
     name: 'early disconnects and abandoned long polls are not counted',
     covers: ['from a long-lived request', 'is *long-lived*'],
-    after: { libraries: '0.5.0' },
     except: ['Cannot see disconnects'],
     each: 'servers',
     async run(s) {
@@ -304,7 +280,6 @@ export const counts: readonly Scenario[] = [
   {
     name: 'requests that hang for 35 s are errors, but not streams, long polls or early disconnects',
     covers: [],
-    after: { libraries: '0.5.0' },
     only: 'Cannot see disconnects',
     each: 'servers',
     isSlow: true,
@@ -322,7 +297,6 @@ export const counts: readonly Scenario[] = [
   {
     name: 'a WSGI body is closed exactly once',
     covers: ['`close()` is always called'],
-    after: { libraries: '0.5.0' },
     each: 'servers',
     among: ['hidden socket'],
     async run(s) {
@@ -340,7 +314,6 @@ export const counts: readonly Scenario[] = [
     name: 'calls to services are counted, and a timeout is an error',
     covers: ['A call to a service hangs'],
     each: 'callers',
-    after: { libraries: '0.5.0' },
     async run(s) {
       await Promise.all([s.addServer('a'), s.add('refusing', { service: 'web' })]);
       const program = await s.watching();

@@ -47,7 +47,6 @@ export const discovery: readonly Scenario[] = [
   {
     name: 'calls reach an IPv6 address, with or without brackets',
     covers: [],
-    after: { libraries: '0.7.0' },
     async run(s) {
       const server = createServer((_, response) => response.end('reached'));
       s.defer(() => server.close().closeAllConnections());
@@ -139,7 +138,6 @@ export const discovery: readonly Scenario[] = [
   {
     name: 'the first pick does not use a stale list while other members have a quorum',
     covers: ['Before the first pick uses a stale list'],
-    after: { libraries: '0.5.0' },
     isSlow: true,
     async run(s) {
       const { cluster, service } = await s.fixtures.partitioned();
@@ -198,7 +196,6 @@ export const discovery: readonly Scenario[] = [
     name: 'ejects an instance that drops connection attempts',
     covers: ['times out while connecting'],
     each: 'callers',
-    after: { libraries: '0.5.0' },
     async run(s) {
       await eject(s, { port: await s.fixtures.deadPort() });
     },
@@ -207,7 +204,6 @@ export const discovery: readonly Scenario[] = [
     name: 'ejects an instance that it has no route to, unless all are ejected',
     covers: ['no route', 'unless all others are ejected too'],
     each: 'callers',
-    after: { libraries: '0.5.0' },
     async run(s) {
       const launcher = s.unshare('--net');
       await Promise.all([s.add('a'), s.add('b')]);
@@ -225,7 +221,6 @@ export const discovery: readonly Scenario[] = [
   {
     name: 'a slow response or a server error never ejects',
     covers: ['A slow response never ejects'],
-    after: { libraries: '0.5.0' },
     each: 'callers',
     async run(s) {
       await Promise.all([s.addServer('a'), s.addServer('b')]);

@@ -139,7 +139,6 @@ export const documents: readonly Scenario[] = [
   {
     name: 'a listener ends on the newest value, although an older one takes longer',
     covers: ['the last call to finish has the newest value'],
-    after: { libraries: '0.9.0' },
     async run(s) {
       const program = await s.watching();
       await program.run('listen', { name: s.document });

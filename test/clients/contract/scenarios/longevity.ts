@@ -10,7 +10,6 @@ import type { Stage } from '../stage.js';
 
 const soonIdle = { env: { QUORATE_TEST_IDLE_MS: '2000' } };
 const noInstance = { reason: 'NO_INSTANCE' };
-const after = { libraries: '0.6.0' };
 const maxServices = 1_000;
 
 const nameOf = (s: Stage, service: string) => `${s.namespace}/${service}`;
@@ -56,7 +55,6 @@ export const longevity: readonly Scenario[] = [
   {
     name: 'drops a service that is empty and unused, and follows it again at its next pick',
     covers: ['A service that has been empty and unused', 'The next use follows it again'],
-    after,
     isSlow: true,
     async run(s) {
       const program = await startWithCache(s, soonIdle);
@@ -96,7 +94,6 @@ export const longevity: readonly Scenario[] = [
     name: 'follows new services although 1,000 were removed only a moment ago',
     covers: ['a new one replaces the empty one'],
     except: ['No service limit'],
-    after,
     isSlow: true,
     async run(s) {
       const [program, dead] = [await s.start(), namesUpTo(maxServices - 1)];
@@ -112,7 +109,6 @@ export const longevity: readonly Scenario[] = [
   {
     name: 'deletes the cache files that earlier runs left for removed services, and no others',
     covers: ['deletes the file of a service that it does not follow'],
-    after,
     isSlow: true,
     async run(s) {
       const other = await s.fixtures.other();
@@ -133,7 +129,6 @@ export const longevity: readonly Scenario[] = [
   {
     name: 'keeps its lease behind a load balancer, although other addresses drop packets',
     covers: ['An address that has never responded comes after those that have'],
-    after,
     isSlow: true,
     async run(s) {
       const [balancer, dropped] = [s.member, [await s.proxy(), await s.proxy(), await s.proxy()]];

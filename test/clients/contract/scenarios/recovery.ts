@@ -60,7 +60,6 @@ export const recovery: readonly Scenario[] = [
   {
     name: 'outlasts the expiry of its certificate, and uses the renewed files',
     covers: ['A client certificate and its', 'The client certificate expires', 'A file is missing or incomplete'],
-    after: { libraries: '0.6.0' },
     async run(s) {
       const { admin, env } = await s.login(grantsOf(s));
       const folder = new CertificateFolder(path.dirname(env.QUORATE_CACERT));
@@ -89,7 +88,6 @@ export const recovery: readonly Scenario[] = [
   {
     name: 'says that it does not trust the members, until its CA file is right',
     covers: ['The members have a new CA'],
-    after: { libraries: '0.6.0' },
     async run(s) {
       const { admin, env } = await s.login(grantsOf(s));
       const [{ link, via }, ca] = [await secureLink(s), await readFile(env.QUORATE_CACERT)];
@@ -131,7 +129,6 @@ export const recovery: readonly Scenario[] = [
   {
     name: 'outlasts any status from a proxy',
     covers: ['No error ends', 'A proxy responds with an error'],
-    after: { libraries: '0.6.0' },
     async run(s) {
       const program = await running(s, s.admin);
       for (const status of [400, 401, 404, 403]) {
@@ -149,7 +146,6 @@ export const recovery: readonly Scenario[] = [
   {
     name: 'registers again once its quota has room',
     covers: ['A quota is full'],
-    after: { libraries: '0.6.0' },
     async run(s) {
       // Members cache only a user's first quota error under its request ID, so the program needs a user of its own.
       const { admin, via, env } = await s.login(grantsOf(s));

@@ -29,7 +29,6 @@ export const registration: readonly Scenario[] = [
   {
     name: 'warns about an address that is not a host, and registers it',
     covers: ['not a host name or an IP address'],
-    after: { libraries: '0.7.0' },
     async run(s) {
       const warning = /WARN.*not a host name or an IP address/;
       for (const address of ['http://127.0.0.1', '127.0.0.1:8080']) {
@@ -48,7 +47,6 @@ export const registration: readonly Scenario[] = [
     name: 'warns about the weight 0, which is the default weight',
     covers: ['The weight is 0'],
     except: ['Zero is unset'],
-    after: { libraries: '0.9.0' },
     async run(s) {
       const program = await s.start({ service: s.web, id: 'mine', weight: 0 });
       await program.run('register');

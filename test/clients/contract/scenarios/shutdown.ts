@@ -121,7 +121,6 @@ export const shutdown: readonly Scenario[] = [
   {
     name: 'a job ends in order, however short it is',
     covers: ['needs no request counts'],
-    after: { libraries: '0.5.0' },
     async run(s) {
       await s.put('one');
       const program = await s.start();

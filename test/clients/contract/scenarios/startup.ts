@@ -31,7 +31,6 @@ async function prepare(s: Stage, { begin }: Outage) {
 const withCaches = (outage: Outage): Scenario => ({
   name: `eight cached documents, a service and a registration wait at most once if every member ${outage.name}`,
   covers: ['one wait of 3 s', 'no wait if every member refuses'],
-  after: { libraries: '0.5.0' },
   async run(s) {
     const { admin, via, service, fail } = await prepare(s, outage);
     const keys = [...'abcdefgh'];
@@ -56,7 +55,6 @@ const withCaches = (outage: Outage): Scenario => ({
 const withoutCaches = (outage: Outage): Scenario => ({
   name: `without a cache, a watch fails after 30 s and names the cause if every member ${outage.name}`,
   covers: ['a watch waits up to 30 s', 'The message says'],
-  after: { libraries: '0.5.0' },
   isSlow: true,
   async run(s) {
     const { via, fail } = await prepare(s, outage);
@@ -73,7 +71,6 @@ export const startup: readonly Scenario[] = [
   {
     name: 'without a cache, a pick fails after 10 s and names the cause',
     covers: ['a pick for 10 s'],
-    after: { libraries: '0.5.0' },
     async run(s) {
       s.member.refuse();
       const program = await s.start();
@@ -83,7 +80,6 @@ export const startup: readonly Scenario[] = [
   {
     name: 'one silent member does not make a program start from its cache',
     covers: ['One silent member'],
-    after: { libraries: '0.5.0' },
     async run(s) {
       await fillCache(s);
       await Promise.all([s.put('two'), s.add('b')]);

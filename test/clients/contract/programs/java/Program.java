@@ -7,7 +7,6 @@ import io.quorate.client.Service;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
-import java.lang.reflect.Proxy;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse.BodyHandlers;
@@ -153,16 +152,9 @@ public final class Program {
     return response.body();
   }
 
-  /** Uses reflection, because this program must also compile with older libraries. */
-  private void runJob() throws ReflectiveOperationException {
-    var type = Class.forName("io.quorate.client.Client$Job");
-    var job = Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, (self, method, arguments) -> null);
-    Client.class.getMethod("runJob", type).invoke(client, job);
-  }
-
-  private void end(String how) throws ReflectiveOperationException {
+  private void end(String how) {
     switch (how) {
-      case "orderly" -> runJob();
+      case "orderly" -> client.runJob(() -> { });
       case "failure" -> client.abort(new IllegalStateException("a secret"));
       case "status" -> System.exit(3);
       case "close" -> {

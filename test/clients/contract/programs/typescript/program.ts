@@ -72,8 +72,7 @@ const commands: Handlers = {
     const details = id ? { id, weight, metadata: { tier: 'gold' } } : { id: `127.0.0.1-${port}` };
     me = { namespace, service, address: env.QUORATE_ADDRESS ?? '127.0.0.1', port, ...details };
     [picker, registration] = [undefined, undefined];
-    // Up to 0.5.0, the client does not read QUORATE_ENDPOINTS.
-    client = connect({ endpoints: endpoints ?? env.EXPLICIT_ENDPOINTS, token, cacheDir, log });
+    client = connect({ endpoints, token, cacheDir, log });
   },
   async register() {
     registration = await client.registry.register(me, { retryInBackground: true });

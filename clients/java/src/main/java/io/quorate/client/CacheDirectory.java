@@ -97,10 +97,17 @@ final class CacheDirectory {
       Files.delete(file);
     } else if (file.equals(fileOf(name)) && isOwn(file, name)) {
       String route = "services/" + URLEncoder.encode(name, UTF_8).replace("%2F", "/") + "/instances";
-      var response = channel.send(Request.get(route, ""), Deadline.NEVER);
-      if (response.status() != 200) {
+      Listing listing;
+      try {
+        listing = channel.send(new Request<>("GET", route, null, 0, Listing.class), Deadline.NEVER);
+      } catch (QuorateException e) {
+        if (e.status() == 0) {
+          throw e;
+        }
         rejected.add(name);
-      } else if (!Channel.GSON.fromJson(response.body(), Listing.class).instances().isEmpty()) {
+        return;
+      }
+      if (!listing.instances().isEmpty()) {
         // Other processes that share the directory need not ask too.
         Files.setLastModifiedTime(file, FileTime.from(Instant.now()));
       } else if (isUnused(file, name)) {

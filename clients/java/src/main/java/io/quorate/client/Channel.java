@@ -23,20 +23,15 @@ final class Channel {
    * A member may hold a request for {@code waitMs}. The response type's constructor rejects a malformed response.
    * If not null, {@code unheld} is the body to send without a wait after a failed attempt.
    */
-  record Request<T>(String method, String path, Map<String, ?> body, long waitMs, Class<T> response, String etag,
+  record Request<T>(String method, String path, Map<String, ?> body, long waitMs, Class<T> response,
       Map<String, ?> unheld) {
     Request(String method, String path, Map<String, ?> body, long waitMs, Class<T> response) {
-      this(method, path, body, waitMs, response, "", null);
+      this(method, path, body, waitMs, response, null);
     }
 
     /** Until the next member has responded, other requests would keep trying the one that failed first. */
     Request<T> afterFailure() {
       return unheld == null ? this : new Request<>(method, path, unheld, 0, response);
-    }
-
-    /** A conditional GET. Its result is the response itself, even if that is a rejection. */
-    static Request<Connection.Response> get(String path, String etag) {
-      return new Request<>("GET", path, null, 0, Connection.Response.class, etag, null);
     }
   }
 
@@ -133,18 +128,11 @@ final class Channel {
         } else {
           spares.forget(target);
         }
-        boolean isRaw = request.body() == null;
-        if (status != 200 && !(isRaw && status == 304)) {
+        if (status != 200) {
           round.lacksQuorum |= response.body().contains("\"NO_QUORUM\"");
           failure = "HTTP %d: %.200s: ".formatted(status, response.body().replaceAll("\\p{Cntrl}", " "));
           require(status / 100 == 4 && status != 408 && status != 429);
-          var rejection = GSON.fromJson(response.body(), Failure.class).toException(status, tokenProblem);
-          if (!isRaw) {
-            throw rejection;
-          }
-        }
-        if (isRaw) {
-          return request.response().cast(response);
+          throw GSON.fromJson(response.body(), Failure.class).toException(status, tokenProblem);
         }
         return Objects.requireNonNull(GSON.fromJson(response.body(), request.response()), "empty response");
       } catch (QuorateException e) {
@@ -196,7 +184,7 @@ final class Channel {
 
   private Connection.Response exchange(Request<?> request, Deadline end, int timeoutMs) throws IOException {
     require(!isInterrupted);
-    return connection.exchange(request.method(), "/api/v1/" + request.path(), members.token, request.etag(),
+    return connection.exchange(request.method(), "/api/v1/" + request.path(), members.token,
         request.body() == null ? "" : GSON.toJson(request.body()),
         end.orEarlier(Deadline.in(request.waitMs() + timeoutMs)));
   }

@@ -28,11 +28,7 @@ final class Connection {
   private static final int MAX_LINE_BYTES = 16 << 10;
   private static final int MAX_HEADERS = 100;
 
-  record Response(int status, byte[] content, String etag, String cluster) {
-    String body() {
-      return new String(content, UTF_8);
-    }
-  }
+  record Response(int status, String body, String cluster) {}
 
   final Target target;
   private final Socket raw = new Socket(Proxy.NO_PROXY);
@@ -83,12 +79,10 @@ final class Connection {
     }
   }
 
-  Response exchange(String method, String path, String token, String etag, String json, Deadline end)
-      throws IOException {
+  Response exchange(String method, String path, String token, String json, Deadline end) throws IOException {
     deadline = end;
     String head = method + " " + path + " HTTP/1.1\r\nHost: " + target.uri().getRawAuthority()
         + (token == null ? "" : "\r\nAuthorization: Bearer " + token)
-        + (etag.isEmpty() ? "" : "\r\nIf-None-Match: \"" + etag + "\"")
         + "\r\nContent-Type: application/json\r\nContent-Length: " + json.getBytes(UTF_8).length + "\r\n\r\n";
     socket.getOutputStream().write((head + json).getBytes(UTF_8));
     String statusLine = readLine();
@@ -97,12 +91,11 @@ final class Connection {
     }
     var headers = readHeaders();
     int status = Integer.parseInt(statusLine.substring(9, 12));
-    byte[] body = status == 304 ? new byte[0] : readBody(headers).toByteArray();
+    String body = readBody(headers).toString(UTF_8);
     if (statusLine.startsWith("HTTP/1.0") || headers.getOrDefault("connection", "").matches("(?i).*close.*")) {
       close();
     }
-    return new Response(status, body, headers.getOrDefault("etag", "").replace("\"", ""),
-        headers.getOrDefault("quorate-cluster", ""));
+    return new Response(status, body, headers.getOrDefault("quorate-cluster", ""));
   }
 
   private Map<String, String> readHeaders() throws IOException {

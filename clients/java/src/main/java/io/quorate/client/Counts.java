@@ -52,9 +52,9 @@ final class Counts {
   }
 
   /** Returns the counts since the last time, as the fields of a poll. */
-  synchronized Map<String, Object> take(boolean withOutcomes) {
+  synchronized Map<String, Object> take() {
     var fields = new HashMap<String, Object>(Map.of("calls", calls, "errors", errors));
-    if (withOutcomes && classified > 0) {
+    if (classified > 0) {
       fields.put("outcomes", Map.of("calls", classified, "refused", refused, "hung", hung, "durations", durations));
     }
     calls = errors = classified = refused = hung = 0;

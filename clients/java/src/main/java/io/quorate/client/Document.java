@@ -219,8 +219,7 @@ public final class Document<T> extends Subscription {
   private void keepIfLost(Update update) {
     Stable held = stable;
     // A document that was purged and created again has a lower version too, but a higher revision.
-    if (held == null || update.version() >= held.version() || update.revision() == 0
-        || update.revision() >= held.revision()) {
+    if (held == null || update.version() >= held.version() || update.revision() >= held.revision()) {
       return;
     }
     stable = null;
@@ -247,7 +246,7 @@ public final class Document<T> extends Subscription {
     cache.onLoaded(origin);
   }
 
-  /** The file holds the bare value, which 0.5.0 can read, so its origin goes into a second one. */
+  /** The file holds the bare value, so its origin goes into a second one. */
   private void saveCache(Path file, String content, Update update) throws IOException, NoSuchAlgorithmException {
     Members members = poller.members;
     var origin = new Cache.Origin(name, members.cluster, members.names(), System.currentTimeMillis(), sha256(content),

@@ -32,7 +32,7 @@ final class Poller {
   private static final int MAX_DOCUMENTS = 256;
   static final int MAX_SERVICES = 1_000;
 
-  private record Updates(List<Update> documents, List<Update> services, long staleMs, boolean acceptsOutcomes) {
+  private record Updates(List<Update> documents, List<Update> services, long staleMs) {
     Updates {
       Channel.require(staleMs >= 0 && staleMs < 1L << 53);
       Channel.require(documents.stream().allMatch(each -> each.error() != null || each.value() != null));
@@ -56,7 +56,6 @@ final class Poller {
   final Outage outage = new Outage();
   private final Retries retries = new Retries("the poll for documents and services");
   private final Channel polls;
-  private final Fallback fallback;
   private final String path;
   private final Map<String, String> identity;
   private final List<Subscription> documents = new CopyOnWriteArrayList<>();
@@ -76,8 +75,6 @@ final class Poller {
   /** True if a service has been added since the last poll. */
   private boolean hasNewService;
   private boolean isTidying;
-  /** Older members reject a poll with outcomes. Only the thread that polls uses this. */
-  private boolean acceptsOutcomes;
   private Exit exit;
   private Exit reportedExit;
 
@@ -85,7 +82,6 @@ final class Poller {
     this.members = members;
     round = new Round(members);
     polls = new Channel(members, this::onPollFailover);
-    fallback = new Fallback(polls);
     control = new Channel(members, this::onFailover);
     path = "processes/" + ProcessHandle.current().pid() + "-"
         + Long.toHexString(ThreadLocalRandom.current().nextLong());
@@ -218,7 +214,7 @@ final class Poller {
     polled = List.copyOf(services);
     List<Report> serviceReports = reportsOf(polled);
     // A request that is not held finds a responsive member sooner.
-    isHeld = !isLeaving && exit == reportedExit && retries.error == null && !fallback.isActive()
+    isHeld = !isLeaving && exit == reportedExit && retries.error == null
         && !hasNewService && !isTidying && !round.lacksQuorum && timeouts() == Timeouts.DEFAULT
         && Stream.concat(documentReports.stream(), serviceReports.stream()).allMatch(each -> each.tag() != null);
     if (hasNewService && round.lacksQuorum) {
@@ -234,20 +230,19 @@ final class Poller {
     // An exit must reach a member that has a quorum. For a new document, a member without one says so at once.
     boolean allowsStale = !services.isEmpty() || documentReports.stream().anyMatch(each -> each.tag() == null);
     body.put("allowStale", exit == null && allowsStale ? true : null);
-    body.putAll(counts.take(acceptsOutcomes));
+    body.putAll(counts.take());
     var unheld = new HashMap<>(body);
     unheld.put("waitMs", 0);
-    return new Request<>("POST", path + "/poll", body, waitMs, Updates.class, "", unheld);
+    return new Request<>("POST", path + "/poll", body, waitMs, Updates.class, unheld);
   }
 
   /** Returns the milliseconds to wait before the next poll. */
   private long poll(Request<Updates> request) throws InterruptedException {
     Updates updates;
     try {
-      updates = fallback.send(request, round, timeouts());
+      updates = polls.send(request, Deadline.NEVER, round, timeouts());
     } catch (QuorateException e) {
       onPolled(request, e.status() != 0);
-      acceptsOutcomes &= e.status() == 0;
       if (e.reason().equals("CANCELLED")) {
         return 0;
       }
@@ -259,7 +254,6 @@ final class Poller {
       return failRound(e);
     }
     onPolled(request, true);
-    acceptsOutcomes = updates.acceptsOutcomes();
     subscriptions().forEach(Subscription::checkCache);
     if (updates.staleMs() > 0) {
       // Another member may be fresher, and this one serves no documents.
@@ -275,7 +269,7 @@ final class Poller {
     polled.forEach(each -> each.onPolled(updates.staleMs()));
     deliver(updates.documents(), documents);
     isTidying = !isLeaving() && tidier.tidy(updates.staleMs() > 0 ? null : polls);
-    return updates.staleMs() > 0 ? pauseAfterStale() : fallback.isActive() ? Fallback.INTERVAL_MS : PAUSE_MS;
+    return updates.staleMs() > 0 ? pauseAfterStale() : PAUSE_MS;
   }
 
   private Timeouts timeouts() {
