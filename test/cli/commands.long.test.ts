@@ -58,10 +58,13 @@ describe('config put and get', () => {
     const asIs = await quorate('config put app/strange -', bytes);
     expect(asIs).toMatchObject({
       code: 0,
-      errors: 'warning: app/strange: the value seems to be Windows-1252, not UTF-8; --encoding converts it',
+      errors: 'warning: app/strange: the value is not UTF-8 text; --encoding converts it',
     });
     expect((await quorate('config get app/strange')).bytes.equals(bytes)).toBe(true);
-    expect(await quorate('config put app/strange - --to-utf8', bytes)).toMatchObject({ code: 0, errors: '' });
+    expect(await quorate('config put app/strange - --encoding windows-1252', bytes)).toMatchObject({
+      code: 0,
+      errors: '',
+    });
     expect((await quorate('config get app/strange')).output).toBe(text);
     const picture = Buffer.from('89504e470d0a1a0a0000000d', 'hex');
     expect(await quorate('config put app/picture -', picture)).toMatchObject({ code: 0, errors: '' });

@@ -254,7 +254,9 @@ it('config get runs without the large packages and repairs a truncated code cach
     return statSync(cache);
   };
   const { ino, size } = await get();
-  expect(readFileSync(cache, 'latin1').match(/node_modules\/(?:@grpc|yaml|pino)|ZodError/)?.[0]).toBeUndefined();
+  expect(
+    readFileSync(cache, 'latin1').match(/node_modules\/(?:@grpc|yaml|pino)|ZodError|Unknown encoding/)?.[0],
+  ).toBeUndefined();
   expect((await get()).ino).toBe(ino);
   truncateSync(cache, size >> 1);
   expect((await get()).size).toBeGreaterThan(size >> 1);

@@ -27,9 +27,8 @@ describe.each([
     save('a', bytes('name=', hex));
     const unsure = await quorate('config put prod/a --file a --to-utf8');
     expect(unsure).toMatchObject(failure(2, '--encoding'));
-    expect(unsure.errors).toContain(encoding);
     expect(stored('a')).toBeUndefined();
-    expect(await quorate('config put prod/a --file a')).toMatchObject(failure(0, encoding));
+    expect(await quorate('config put prod/a --file a')).toMatchObject(failure(0, 'is not UTF-8 text; --encoding'));
     expect(await quorate(`config put prod/a --file a --encoding ${encoding}`)).toMatchObject(clean);
     expect(stored('a')).toBe(`name=${text}`);
   });
@@ -45,6 +44,12 @@ it('rejects an unknown encoding, bytes that are invalid in the given one, and UT
   expect(stored('a')).toBeUndefined();
 });
 
+it('--strict rejects UTF-16 without a mark where the format is text, and takes it for binary data elsewhere', async () => {
+  save('a', savedAs('UTF-16LE', 'a=1'));
+  expect(await quorate('config put prod/a.properties --file a --strict')).toMatchObject(failure(4, 'not UTF-8 text'));
+  expect(await quorate('config put prod/a --file a --strict')).toMatchObject(clean);
+});
+
 it('warns if the stored content type of a converted document names the old charset', async () => {
   await quorate("config put prod/a x --content-type 'text/plain; charset=GBK'");
   save('a', bytes('name=', gbk));
@@ -55,14 +60,15 @@ describe('converted XML declares UTF-8', () => {
   const xml = (encoding: string, text = 'voilà') => `<?xml version="1.0" encoding='${encoding}'?>\n<a>${text}</a>`;
 
   it.each([
-    ['Latin-1', savedAs('Windows-1252', xml('ISO-8859-1')), 'voilà'],
-    ['UTF-16LE', savedAs('UTF-16LE with a mark', xml('UTF-16')), 'voilà'],
-    ['UTF-16BE without a BOM', savedAs('UTF-16BE', xml('UTF-16')), 'voilà'],
-    ['UTF-8 that claims to be UTF-16', Buffer.from(xml('utf-16')), 'voilà'],
-    ['GBK', bytes(xml('GBK', '').slice(0, -4), gbk, '</a>'), '配置中心'],
-  ])('from %s', async (_name, file, text) => {
+    ['Latin-1', savedAs('Windows-1252', xml('ISO-8859-1')), '--encoding latin-1', 'voilà'],
+    ['UTF-16LE', savedAs('UTF-16LE with a mark', xml('UTF-16')), '--to-utf8', 'voilà'],
+    ['UTF-16BE without a BOM', savedAs('UTF-16BE', xml('UTF-16')), '--encoding utf-16be', 'voilà'],
+    ['UTF-8 that claims to be UTF-16', Buffer.from(xml('utf-16')), '--to-utf8', 'voilà'],
+    ['UTF-8 that claims to be Latin-1', Buffer.from(xml('ISO-8859-1')), '--to-utf8', 'voilà'],
+    ['GBK', bytes(xml('GBK', '').slice(0, -4), gbk, '</a>'), '--encoding cp936', '配置中心'],
+  ])('from %s', async (_name, file, flag, text) => {
     save('a.xml', file);
-    expect(await quorate('config put prod/a.xml --file a.xml --to-utf8 --strict')).toMatchObject(clean);
+    expect(await quorate(`config put prod/a.xml --file a.xml ${flag} --strict`)).toMatchObject(clean);
     expect(stored('a.xml')).toBe(xml('UTF-8', text));
   });
 
@@ -73,9 +79,9 @@ describe('converted XML declares UTF-8', () => {
     expect((await quorate('config push conf')).output).toBe('0 changes published\n');
   });
 
-  it('unless its bytes contradict its declaration', async () => {
-    save('a.xml', xml('ISO-8859-1'));
-    expect(await quorate('config put prod/a --file a.xml --to-utf8')).toMatchObject(failure(2, 'UTF-8 or ISO-8859-1'));
+  it('but its declaration does not choose the encoding', async () => {
+    save('a.xml', savedAs('Windows-1252', xml('ISO-8859-1')));
+    expect(await quorate('config put prod/a --file a.xml --to-utf8')).toMatchObject(failure(2, '--encoding'));
   });
 });
 
@@ -84,7 +90,7 @@ it('push --encoding converts only files that are text and not UTF-8', async () =
   save('conf/b', '配置');
   save('conf/c', bytes('', '89504e4700'));
   expect(await quorate('config push conf prod --strict')).toMatchObject(
-    failure(4, 'prod/a: the value seems to be GBK'),
+    failure(4, 'prod/a: the value is not UTF-8 text'),
   );
   expect(await quorate('config push conf prod --encoding gbk')).toMatchObject(failure(0, 'prod/b is valid UTF-8'));
   expect(['a', 'b', 'c'].map(stored)).toEqual(['name=配置中心', '配置', '\uFFFDPNG\0']);

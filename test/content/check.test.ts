@@ -67,7 +67,7 @@ describe('a document', () => {
     ['d.json', 'is not valid JSON at line 2', '{"a": [\r\n1,],\r\n"c": 2}'],
     ['d.json', 'is not valid JSON at line 2', '{"a": 1,\n}'],
     ['d.json', 'is nested more than 64 levels deep', '['.repeat(100_000) + ']'.repeat(100_000)],
-    ['d.json', 'seems to be Windows-1252', Buffer.from('"ü"', 'latin1')],
+    ['d.json', 'is not UTF-8', Buffer.from('"ü"', 'latin1')],
     ['d.yaml', 'is not valid YAML at line 1', 'a: !mine 1'],
     ['d.yaml', 'when its aliases are expanded', yamlBomb],
     ['d.yaml', 'is nested more than 64 levels deep', '&a [*a]'],

@@ -15,7 +15,7 @@ export function savedAs(encoding: Encoding, text: string): Buffer {
   return encoders[encoding](text);
 }
 
-/** Encodings that can be detected unambiguously. */
+/** The encodings that are read without `--encoding`. */
 export const unambiguousEncodings = [
   'UTF-8',
   'UTF-8 with a mark',

@@ -1,47 +1,34 @@
-/**
- * Decodes text files saved by editors, which use various encodings. A byte order mark identifies the encoding. A file
- * without one is either UTF-8 or of unknown encoding.
- */
-import { isUtf8 } from 'node:buffer';
-import { candidateEncodings, detectUtf16, formatEncodings } from '../text/encodings.js';
+/** Decodes text files. A file is UTF-8, unless its byte order mark names another encoding. */
+import { bomEncoding } from '../text/byte-order-mark.js';
 
 export interface DecodedText {
   /** The text without its byte order mark, and with U+FFFD in place of undecodable bytes. */
   readonly text: string;
-  /**
-   * An error message to follow the file name, giving the likely encoding and the fix. Undefined if the file decoded
-   * cleanly.
-   */
+  /** An error message to follow the file name. Undefined if the file decoded cleanly. */
   readonly problem: string | undefined;
-}
-
-const byteOrderMarks = [
-  { encoding: 'utf-8', mark: Buffer.from([0xef, 0xbb, 0xbf]) },
-  { encoding: 'utf-16le', mark: Buffer.from([0xff, 0xfe]) },
-  { encoding: 'utf-16be', mark: Buffer.from([0xfe, 0xff]) },
-] as const;
-
-/** Returns the encoding indicated by the byte order mark, if there is one. */
-export function bomEncoding(bytes: Uint8Array): (typeof byteOrderMarks)[number]['encoding'] | undefined {
-  return byteOrderMarks.find(({ mark }) => mark.equals(bytes.subarray(0, mark.length)))?.encoding;
 }
 
 export function decodeTextFile(bytes: Uint8Array): DecodedText {
   const encoding = bomEncoding(bytes) ?? 'utf-8';
-  const text = new TextDecoder(encoding).decode(bytes);
-  if (encoding !== 'utf-8' || (isUtf8(bytes) && !detectUtf16(bytes))) return { text, problem: undefined };
-  const candidates = candidateEncodings(bytes);
-  const seems = candidates.length === 0 ? '' : ` but seems to be ${formatEncodings(candidates)}`;
-  return { text, problem: `is not UTF-8${seems}: save it as UTF-8` };
+  const name = encoding.toUpperCase();
+  try {
+    const text = new TextDecoder(encoding, { fatal: true }).decode(bytes);
+    // ASCII in a wider encoding decodes without an error, but starts with a NUL. A later one is left to the parser.
+    const isWider = text.slice(0, 2).includes('\0');
+    return { text, problem: isWider ? `is not ${name} text (it has NUL bytes): save it as UTF-8` : undefined };
+  } catch {
+    return { text: new TextDecoder(encoding).decode(bytes), problem: `is not ${name}: save it as UTF-8` };
+  }
 }
 
 /**
- * Returns a warning, worded to follow "the value", if programs that expect UTF-8 would misread these bytes. Returns
- * undefined for plain UTF-8 and for binary data.
+ * Returns a warning, worded to follow "the value", if programs that expect UTF-8 would misread these bytes.
+ * @param mustBeText if false, bytes with ASCII control characters are binary data, and get no warning
  */
-export function strangeEncoding(bytes: Uint8Array): string | undefined {
+export function strangeEncoding(bytes: Uint8Array, mustBeText = false): string | undefined {
   const marked = bomEncoding(bytes);
   if (marked === 'utf-8') return 'starts with a byte order mark, which many programs treat as part of the content';
-  const candidates = marked ? [marked.toUpperCase()] : candidateEncodings(bytes);
-  return candidates.length === 0 ? undefined : `seems to be ${formatEncodings(candidates)}, not UTF-8`;
+  if (marked) return `is ${marked.toUpperCase()}, not UTF-8`;
+  const { text, problem } = decodeTextFile(bytes);
+  return problem && (mustBeText || !/[^\P{Cc}\t\n\f\r\x80-\x9f]/u.test(text)) ? 'is not UTF-8 text' : undefined;
 }

@@ -1,4 +1,5 @@
 /** Finds the name that a misspelled word was probably meant to be. */
+import damerauLevenshtein from 'damerau-levenshtein';
 
 /** Names that differ over a longer stretch are not compared, because that takes quadratic time. */
 const maxComparedLength = 64;
@@ -55,17 +56,5 @@ function differingParts(a: string, b: string): [string, string] {
 
 /** The Levenshtein distance, in which swapping two neighbors also counts as one edit. */
 function editDistance(a: string, b: string): number {
-  if (b.length > maxComparedLength) return Number.POSITIVE_INFINITY;
-  let previous: number[] = [];
-  let row = Array.from({ length: b.length + 1 }, (_, j) => j);
-  for (let i = 0; i < a.length; i++) {
-    const next = [i + 1];
-    for (let j = 0; j < b.length; j++) {
-      const edited = Math.min((next[j] ?? 0) + 1, (row[j + 1] ?? 0) + 1, (row[j] ?? 0) + (a[i] === b[j] ? 0 : 1));
-      const isSwap = a[i] === b[j - 1] && a[i - 1] === b[j];
-      next.push(isSwap ? Math.min(edited, (previous[j - 1] ?? 0) + 1) : edited);
-    }
-    [previous, row] = [row, next];
-  }
-  return row[b.length] ?? 0;
+  return b.length > maxComparedLength ? Number.POSITIVE_INFINITY : damerauLevenshtein(a, b).steps;
 }

@@ -9,7 +9,7 @@ import { importZooKeeper, type ZooKeeperOptions } from '../../programs/import/zo
 import { callCommand, callSettings } from '../../terminal/call.js';
 import { withConnection } from '../../terminal/connect/member-views.js';
 import { CommandError, CommandExit } from '../../terminal/exit-codes.js';
-import { encodingOption } from '../../terminal/files/to-utf8.js';
+import { encodingOption } from '../../terminal/files/encoding-option.js';
 import { endpointsOf, filePath } from '../../terminal/parse.js';
 import { announceCluster, withClient } from '../../terminal/session.js';
 import type { Terminal } from '../../terminal/terminal.js';
@@ -63,7 +63,7 @@ export function importCommand(terminal: Terminal): Command {
     )
     .option('--author <name>', 'from a file: author to record in the document history (default: the current user)')
     .option('--comment <text>', 'from a file: comment to record in the document history')
-    .addOption(encodingOption('the file, or of zip entries that are not UTF-8,'));
+    .addOption(encodingOption('the file, or zip entries that are not UTF-8,'));
   return withArchiveOptions(withConsulOptions(command))
     .addHelpText(
       'after',

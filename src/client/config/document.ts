@@ -1,7 +1,8 @@
 /** The client's representation of config documents. */
 
 import { QuorateError } from '../../base/errors.js';
-import { bomEncoding, decodeTextFile } from '../../base/system/text-file.js';
+import { decodeTextFile } from '../../base/system/text-file.js';
+import { bomEncoding } from '../../base/text/byte-order-mark.js';
 import type { Document } from '../../wire/proto/gen/quorate.js';
 import { parseExactJson } from './exact-json.js';
 

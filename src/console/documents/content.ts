@@ -2,15 +2,11 @@
  * Converts a document's bytes to text and back. The editor normalizes line endings and has no byte order mark, but
  * unedited parts must be published byte for byte.
  */
+import { bomEncoding } from '../../base/text/byte-order-mark.js';
 import { editsOf } from './edits.js';
 
-const encodings = {
-  'UTF-8 with a byte order mark': { label: 'utf-8', mark: [0xef, 0xbb, 0xbf] },
-  'UTF-16LE': { label: 'utf-16le', mark: [0xff, 0xfe] },
-  'UTF-16BE': { label: 'utf-16be', mark: [0xfe, 0xff] },
-  'UTF-8': { label: 'utf-8', mark: [] },
-} as const;
-type Encoding = keyof typeof encodings;
+const markNames = { 'utf-8': 'UTF-8 with a byte order mark', 'utf-16le': 'UTF-16LE', 'utf-16be': 'UTF-16BE' } as const;
+type Encoding = 'UTF-8' | (typeof markNames)[keyof typeof markNames];
 
 export interface Content {
   readonly bytes: Uint8Array<ArrayBuffer>;
@@ -26,9 +22,9 @@ export interface Content {
 const lineEnd = /\r\n?|\n/g;
 
 export function contentOf(bytes: Uint8Array<ArrayBuffer>): Content {
-  const isMarked = (name: Encoding) => encodings[name].mark.every((byte, i) => bytes[i] === byte);
-  const encoding = (Object.keys(encodings) as Encoding[]).find(isMarked) ?? 'UTF-8';
-  const text = decoded(bytes, encoding);
+  const mark = bomEncoding(bytes);
+  const encoding = mark ? markNames[mark] : 'UTF-8';
+  const text = decoded(bytes, mark ?? 'utf-8');
   return { bytes, encoding, text: text?.replace(lineEnd, '\n'), endings: text?.match(lineEnd) ?? [] };
 }
 
@@ -76,9 +72,9 @@ function withMixedEndings({ text: before = '', endings }: Content, text: string,
   });
 }
 
-function decoded(bytes: Uint8Array, encoding: Encoding): string | undefined {
+function decoded(bytes: Uint8Array, label: string): string | undefined {
   try {
-    const text = new TextDecoder(encodings[encoding].label, { fatal: true }).decode(bytes);
+    const text = new TextDecoder(label, { fatal: true }).decode(bytes);
     return text.includes('\0') ? undefined : text;
   } catch {
     return undefined;
@@ -87,7 +83,7 @@ function decoded(bytes: Uint8Array, encoding: Encoding): string | undefined {
 
 function encoded(text: string, encoding: Encoding): Uint8Array<ArrayBuffer> {
   const marked = encoding === 'UTF-8' ? text : `\ufeff${text}`;
-  if (encodings[encoding].label === 'utf-8') return new Uint8Array(new TextEncoder().encode(marked));
+  if (encoding.startsWith('UTF-8')) return new Uint8Array(new TextEncoder().encode(marked));
   const units = new DataView(new ArrayBuffer(2 * marked.length));
   for (let i = 0; i < marked.length; i++) units.setUint16(2 * i, marked.charCodeAt(i), encoding === 'UTF-16LE');
   return new Uint8Array(units.buffer);

@@ -1,8 +1,6 @@
 /** Finds literal text in a value, in linear time. Regular expressions could take exponential time. */
-import { asBuffer } from '../../base/bytes.js';
 import { limits } from '../../base/limits.js';
-import { bomEncoding } from '../../base/system/text-file.js';
-import { detectUtf16 } from '../../base/text/encodings.js';
+import { decodeTextFile } from '../../base/system/text-file.js';
 import type { FoundDocument, FoundLine } from '../../wire/proto/plain-search.js';
 
 export interface TextQuery {
@@ -17,9 +15,7 @@ const [dottedI, smallI, capitalSigma, finalSigma, smallSigma] = [0x130, 0x69, 0x
 
 /** Returns undefined for binary data. In text of an unknown encoding, the ASCII characters can still be found. */
 export function searchableText(value: Uint8Array): string | undefined {
-  const marked = bomEncoding(value);
-  const encoding = marked ?? detectUtf16(value) ?? 'utf-8';
-  const text = marked || encoding !== 'utf-8' ? new TextDecoder(encoding).decode(value) : asBuffer(value).toString();
+  const { text } = decodeTextFile(value);
   return text.includes('\0') ? undefined : text;
 }
 

@@ -4,11 +4,20 @@
  */
 import { isUtf8 } from 'node:buffer';
 import { asBuffer } from '../../base/bytes.js';
-import { bomEncoding, decodeTextFile } from '../../base/system/text-file.js';
-import { declaringUtf8 } from './to-utf8.js';
+import { decodeTextFile } from '../../base/system/text-file.js';
+import { bomEncoding } from '../../base/text/byte-order-mark.js';
 
 /** Matches control characters that do not occur in text, and the replacement character for undecodable bytes. */
 const nonText = /[^\P{Cc}\t\n\f\r]|\uFFFD/u;
+
+const xmlEncoding = /^(<\?xml\s[^>]*?\bencoding\s*=\s*["'])([\w.:-]+)/;
+
+/** Rewrites an XML declaration to say UTF-8. Otherwise an XML parser would misread the converted text. */
+export function declaringUtf8(text: string): string {
+  return text.replace(xmlEncoding, (all, before: string, label: string) =>
+    /^utf-8$/i.test(label) ? all : `${before}UTF-8`,
+  );
+}
 
 /** Returns undefined if the bytes are not text, or their encoding is unknown. */
 function textIn(bytes: Uint8Array): string | undefined {

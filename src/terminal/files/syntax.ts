@@ -55,8 +55,10 @@ export async function syntaxProblem(value: Value, mayQuote: boolean): Promise<st
   }
 }
 
-function encodingProblem({ bytes, contentType }: Value): string | undefined {
-  const problem = binaryType.test(contentType) ? undefined : strangeEncoding(bytes);
+function encodingProblem({ name, bytes, contentType }: Value): string | undefined {
+  const mustBeText =
+    /^text\//i.test(contentType) || declaredFormat({ contentType, key: contentType ? '' : name }) !== undefined;
+  const problem = binaryType.test(contentType) ? undefined : strangeEncoding(bytes, mustBeText);
   if (problem) return `the value ${problem}; --encoding converts it`;
   // Catch a stale charset. A document converted to UTF-8 keeps its content type, so HTTP clients would misread it.
   const charset = /;\s*charset="?(?!utf-?8)([\w-]+)/i.exec(contentType)?.[1];

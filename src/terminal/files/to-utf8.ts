@@ -1,96 +1,73 @@
 /**
- * Converts files to UTF-8 for `--encoding` and `--to-utf8`. The encoding comes from the user or from the file, and is
- * never guessed.
+ * Converts files to UTF-8 for `--encoding` and `--to-utf8`. The encoding is never guessed. Import this module lazily
+ * where startup time matters, because it loads the tables of all encodings.
  */
 import { isAscii, isUtf8 } from 'node:buffer';
-import { InvalidArgumentError, Option } from 'commander';
-import { asBuffer } from '../../base/bytes.js';
-import { bomEncoding } from '../../base/system/text-file.js';
-import {
-  candidateEncodings,
-  decode,
-  detectUtf16,
-  encodingNamed,
-  formatEncodings,
-  isWesternText,
-} from '../../base/text/encodings.js';
+import { TextDecoder } from '@exodus/bytes/encoding.js';
+import { bomEncoding } from '../../base/text/byte-order-mark.js';
 import { CommandError, CommandExit } from '../exit-codes.js';
 import { escapeControls } from '../output/table.js';
+import { declaringUtf8 } from './saved-text.js';
 
-export function encodingOption(subject: string): Option {
-  const description = `convert ${subject} from this encoding to UTF-8, such as gbk, shift_jis or windows-1252`;
-  return new Option('--encoding <name>', description).argParser((label) => {
-    const encoding = encodingNamed(label);
-    if (encoding) return encoding;
-    throw new InvalidArgumentError(
-      'Expected an encoding such as gbk, big5, shift_jis, euc-kr, windows-1252 or utf-16le.',
-    );
-  });
-}
-
-const xmlEncoding = /^(<\?xml\s[^>]*?\bencoding\s*=\s*["'])([\w.:-]+)/;
-
-/** Rewrites an XML declaration to say UTF-8. Otherwise an XML parser would misread the converted text. */
-export function declaringUtf8(text: string): string {
-  return text.replace(xmlEncoding, (all, before: string, label: string) =>
-    /^utf-8$/i.test(label) ? all : `${before}UTF-8`,
-  );
-}
+/** Returns the text of the bytes, or undefined if they are not text. With `stream`, more bytes follow. */
+export type Decode = (bytes: Uint8Array, stream?: boolean) => string | undefined;
 
 /**
- * Converts one value. A byte order mark overrides `given`.
- * @param name identifies the value in messages
- * @throws CommandError if the encoding is uncertain, or the bytes are not valid in it
+ * Returns the decoder for input that starts with `head`. A byte order mark overrides `given`.
+ * @param name identifies the input in messages
+ * @throws CommandError if the byte order is unknown
  */
+export function decoderFor(name: string, head: Uint8Array, given = 'utf-8'): { encoding: string; decode: Decode } {
+  const encoding = bomEncoding(head) ?? given;
+  // ASCII text would decode without an error in either order.
+  if (encoding === 'utf-16') throw usage(`${name} has no byte order mark: specify --encoding utf-16le or utf-16be`);
+  const decoder = new TextDecoder(encoding, { fatal: true });
+  // Text has no NUL. The Encoding Standard maps the unassigned bytes of legacy encodings to C1 controls.
+  const notText = encoding.startsWith('utf') ? /\0/ : /[\0\x80-\x9f]/;
+  const decode: Decode = (bytes, stream) => {
+    try {
+      const text = decoder.decode(bytes, { stream });
+      return notText.test(text) ? undefined : text;
+    } catch {
+      return undefined;
+    }
+  };
+  return { encoding, decode };
+}
+
+export function notValid(name: string, encoding: string): CommandError {
+  return usage(`${name} is not valid ${encoding} text: specify its encoding with --encoding`);
+}
+
+function usage(message: string): CommandError {
+  return new CommandError(escapeControls(message), CommandExit.USAGE);
+}
+
+/** Converts one value. @throws CommandError if the bytes are not valid in their encoding */
 export function toUtf8(name: string, bytes: Uint8Array, given?: string): Uint8Array {
-  const encoding = bomEncoding(bytes) ?? byteOrderOf(bytes, given) ?? detectEncoding(name, bytes);
-  const text = decode(bytes, encoding);
-  if (text === undefined) throw failure(`${name} is not valid ${encoding}`, candidateEncodings(bytes));
+  const { encoding, decode } = decoderFor(name, bytes, given);
+  const text = decode(bytes);
+  if (text === undefined) throw notValid(name, encoding);
   return Buffer.from(declaringUtf8(text));
-}
-
-/** The label "utf-16" does not specify a byte order, and ASCII text decodes without error in either order. */
-function byteOrderOf(bytes: Uint8Array, given: string | undefined): string | undefined {
-  return given?.startsWith('utf-16') ? (detectUtf16(bytes) ?? given) : given;
-}
-
-function detectEncoding(name: string, bytes: Uint8Array): string {
-  const utf16 = detectUtf16(bytes);
-  if (utf16) return utf16;
-  if (isAscii(bytes)) return 'utf-8';
-  const label = xmlEncoding.exec(asBuffer(bytes).toString('latin1', 0, 256))?.[2];
-  // Ignore a declared UTF encoding. A declaration that is readable as ASCII cannot really be UTF-16.
-  const declared = label === undefined || /^utf/i.test(label) ? undefined : (encodingNamed(label) ?? label);
-  if (isUtf8(bytes)) {
-    if (declared === undefined || decode(bytes, declared) === undefined) return 'utf-8';
-    throw failure(`${name} declares ${label} but is also valid UTF-8`, ['UTF-8', label ?? declared]);
-  }
-  if (declared !== undefined) return declared;
-  if (isWesternText(bytes)) return 'windows-1252';
-  throw failure(`${name} is not UTF-8, and its encoding is unknown`, candidateEncodings(bytes));
-}
-
-function failure(problem: string, candidates: readonly string[]): CommandError {
-  const advice =
-    candidates.length === 0
-      ? 'if it is text, specify its encoding with --encoding'
-      : `it could be ${formatEncodings(candidates)}; specify the correct one with --encoding`;
-  return new CommandError(escapeControls(`${problem}: ${advice}`), CommandExit.USAGE);
 }
 
 /** Converts one of many files. Directories and archives mix encodings, so UTF-8 and binary files are left unchanged. */
 export function fileToUtf8(name: string, bytes: Uint8Array, given: string | undefined): Uint8Array {
   if (given === undefined) return bytes;
-  const utf16 = detectUtf16(bytes);
-  if (bomEncoding(bytes) ?? utf16) return toUtf8(name, bytes, utf16);
-  const isBinary = given.startsWith('utf-16') ? decode(bytes, given) === undefined : bytes.includes(0);
-  return isBinary || (isUtf8(bytes) && !bytes.includes(0)) ? bytes : toUtf8(name, bytes, given);
+  if (bomEncoding(bytes)) return toUtf8(name, bytes);
+  if (isUtf8(bytes) && !bytes.includes(0)) return bytes;
+  const isBinary = given.startsWith('utf-16') ? !isValid(name, bytes, given) : bytes.includes(0);
+  return isBinary ? bytes : toUtf8(name, bytes, given);
 }
 
 /** True if the bytes are valid both as UTF-8 and in the given encoding, with different results. */
 export function isAlsoUtf8(bytes: Uint8Array, given: string | undefined): boolean {
   if (given === undefined || given.startsWith('utf') || bomEncoding(bytes)) return false;
-  return !isAscii(bytes) && isUtf8(bytes) && decode(bytes, given) !== undefined;
+  return !isAscii(bytes) && isUtf8(bytes) && isValid('', bytes, given);
+}
+
+function isValid(name: string, bytes: Uint8Array, given: string): boolean {
+  return decoderFor(name, bytes, given).decode(bytes) !== undefined;
 }
 
 export function keptAsUtf8(name: string, given: string | undefined): string {

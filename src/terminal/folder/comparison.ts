@@ -8,7 +8,6 @@ import { reasonOf } from '../../client/errors.js';
 import type { ConfigClient, ConfigPage, QuorateClient } from '../../client/index.js';
 import { CommandError, CommandExit } from '../exit-codes.js';
 import { possibleOriginals } from '../files/saved-text.js';
-import { fileToUtf8, isAlsoUtf8, keptAsUtf8 } from '../files/to-utf8.js';
 import { type DocumentName, documentPrefix } from '../parse.js';
 import { clusterIdentity } from '../session.js';
 import { type Base, markSynced, readBase } from './base.js';
@@ -76,6 +75,7 @@ export async function compare(
   const names = new Set([...documents.keys(), ...folder.files.keys(), ...base.documents.keys()]);
   const differing: Differing[] = [];
   const warnings = [...folder.skipped];
+  const converter = options.encoding ? await import('../files/to-utf8.js') : undefined;
   for (const name of [...names].sort()) {
     if (documents.get(name)?.secret) {
       warnings.push(`skipped ${name}: it is a secret`);
@@ -87,7 +87,7 @@ export async function compare(
       continue;
     }
     const [saved, document, baseHash] = [folder.read(name), documents.get(name), base.documents.get(name)];
-    const file = saved && fileToUtf8(name, saved, options.encoding);
+    const file = saved && converter ? converter.fileToUtf8(name, saved, options.encoding) : saved;
     const hashes: (string | undefined)[] = file ? digestsOfFile(file, options.verbatim) : [undefined];
     // A file that is unchanged since the pull has no editor artifacts, so compare it byte for byte.
     if (hashes[0] === baseHash) hashes.length = 1;
@@ -95,8 +95,8 @@ export async function compare(
     else {
       const fileChanged = !hashes.includes(baseHash);
       differing.push({ name, file, document, fileChanged, documentChanged: document?.sha256 !== baseHash });
-      if (fileChanged && saved && isAlsoUtf8(saved, options.encoding))
-        warnings.push(keptAsUtf8(name, options.encoding));
+      if (fileChanged && saved && converter?.isAlsoUtf8(saved, options.encoding))
+        warnings.push(converter.keptAsUtf8(name, options.encoding));
     }
   }
   const secretFiles = [...folder.files.keys()].filter((name) => documents.get(name)?.secret);

@@ -35,10 +35,25 @@ test('reads no lines from empty input', async () => {
 });
 
 test.each(['Windows-1252', 'UTF-16LE', 'UTF-16BE'] as const)(
-  'rejects %s without a BOM and names the encoding',
+  'rejects %s without a BOM and names --encoding',
   async (encoding) => {
     await expect(linesOf(savedAs(encoding, `{"key":"ü"}\n{}`))).rejects.toThrow(
-      `line 1 of standard input is not UTF-8 but seems to be ${encoding}`,
+      'line 1 of standard input is not valid utf-8 text: specify its encoding with --encoding',
     );
   },
 );
+
+test.each([
+  ['utf-8', Buffer.from('a\nb\n\xff\nc', 'latin1')],
+  ['utf-8', Buffer.from('a\nb\n\xc3', 'latin1')],
+  ['utf-16le', savedAs('UTF-16LE with a mark', 'a\nb\n\ud800c\n')],
+  ['utf-16be', savedAs('UTF-16BE with a mark', 'a\nb\nc').subarray(0, -1)],
+])('names the line that is not valid %s', async (encoding, input) => {
+  await expect(linesOf(input)).rejects.toThrow(`line 3 of standard input is not valid ${encoding} text`);
+});
+
+test('reads UTF-16 whose characters contain the byte of LF', async () => {
+  const tricky = ['上\u0100\u0a05', '\u0a00a'];
+  for (const encoding of unambiguousEncodings)
+    expect(await linesOf(savedAs(encoding, tricky.join('\n')))).toEqual(tricky);
+});

@@ -34,7 +34,7 @@ test.each(unambiguousEncodings)('reads a cache file saved as %s', async (encodin
 test('rejects a cache file in Windows-1252 with an explanation', async () => {
   const { text, failures } = await load('Windows-1252', content);
   expect(text).toBeUndefined();
-  expect(failures).toEqual([expect.stringContaining('it is not UTF-8 but seems to be Windows-1252: save it as UTF-8')]);
+  expect(failures).toEqual([expect.stringContaining('it is not UTF-8: save it as UTF-8')]);
 });
 
 test('expands ~ but not variables in the path', async () => {

@@ -88,7 +88,7 @@ it.each([
   ['a.json', '{"a": hunter2}', /^the document is not JSON$/],
   ['a.yaml', 'a: 1\n---\na: 2', /has 2 sections/],
   ['a.properties', 'a=1\n#---\na=2', /has 2 sections/],
-  ['a.properties', Buffer.from('613dc5e4d6c3', 'hex'), /is not UTF-8 but seems to be GBK/],
+  ['a.properties', Buffer.from('613dc5e4d6c3', 'hex'), /is not UTF-8: save it as UTF-8/],
 ])('rejects %s with %j', async (key, text, message) => {
   const document = await published(key, text);
   expect(() => parseByFormat(document)).toThrow(message);

@@ -465,12 +465,8 @@ describe('the settings file', () => {
     });
 
     it.each([
-      [
-        'Windows-1252',
-        `${minimal}data: größe\n`,
-        'cluster.yml:6:7: the file is not UTF-8 but seems to be Windows-1252',
-      ],
-      ['UTF-16LE', minimal, 'cluster.yml:1:1: the file is not UTF-8 but seems to be UTF-16LE: save it as UTF-8'],
+      ['Windows-1252', `${minimal}data: größe\n`, 'cluster.yml:6:7: the file is not UTF-8: save it as UTF-8'],
+      ['UTF-16LE', minimal, 'cluster.yml:1:1: the file is not UTF-8 text (it has NUL bytes): save it as UTF-8'],
     ] as const)('is rejected in %s without a byte order mark', (encoding, text, expected) => {
       expect(settingsError(() => load(savedAs(encoding, text)))).toContain(expected);
     });

@@ -40,7 +40,7 @@ describe('plan and apply', () => {
 
   it.each<[Files, string | RegExp]>([
     [{ 'documents/prod/c.json': '{\n"a": 1,\n}' }, 'shop/documents/prod/c.json:3: '],
-    [{ 'documents/prod/c.txt': Buffer.from('größe', 'latin1') }, 'c.txt: prod/c.txt: the value seems to be'],
+    [{ 'documents/prod/c.txt': Buffer.from('größe', 'latin1') }, 'c.txt: prod/c.txt: the value is not UTF-8 text'],
     [{ 'documents/prod/a b': '' }, 'cannot be a document'],
     [manifest('role: {}'), 'shop/quorate.yaml:2: unknown field "role": did you mean "roles"?'],
     [manifest('roles:', '  a: {}', '  a: {}'), 'quorate.yaml:4: duplicate key a'],

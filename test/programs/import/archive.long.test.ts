@@ -184,7 +184,7 @@ describe('a Nacos export', () => {
     expect((await quorate(`${nacos} --rename G=H --rename H=I --rename ^PROD=x --skip a`)).errors.split('\n')).toEqual([
       'warning: --rename ^PROD=x has no effect on names such as prod/I/a',
       'warning: --skip a matches no document; it must match an entire name, such as prod/I/a',
-      expect.stringContaining('warning: prod/I/a is not UTF-8 and is imported unchanged; it could be GBK, '),
+      expect.stringContaining('warning: prod/I/a is not UTF-8 and is imported unchanged; --encoding converts'),
     ]);
     expect(await quorate('import --from-apollo .')).toMatchObject(failure(2, 'it is a directory'));
   });

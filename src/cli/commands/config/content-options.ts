@@ -5,8 +5,8 @@ import { errorMessage } from '../../../base/thrown.js';
 import type { ConfigClient, ConfigDocument, PublishChange } from '../../../client/index.js';
 import { fullName } from '../../../core/model/config-keys.js';
 import { CommandError, CommandExit } from '../../../terminal/exit-codes.js';
+import { encodingOption } from '../../../terminal/files/encoding-option.js';
 import { checkValues, strictOption } from '../../../terminal/files/syntax.js';
-import { encodingOption, isAlsoUtf8, toUtf8 } from '../../../terminal/files/to-utf8.js';
 import { type DocumentName, filePath } from '../../../terminal/parse.js';
 import type { Terminal } from '../../../terminal/terminal.js';
 import type { Risks } from '../../risks.js';
@@ -44,10 +44,7 @@ export function addContentOptions(command: Command): Command {
       ).choices(['own', 'whole']),
     )
     .addOption(encodingOption('the value'))
-    .option(
-      '--to-utf8',
-      'convert to UTF-8 if the encoding can be detected, for example from a byte order mark or an XML declaration',
-    )
+    .option('--to-utf8', 'convert to UTF-8 by the byte order mark; without one, the value must be valid UTF-8')
     .addOption(strictOption());
 }
 
@@ -67,8 +64,9 @@ export async function givenContent(
     file === undefined &&
     (await terminal.ask(`Value of ${fullName(name)}: `, 'hidden'));
   const given = typed ? Buffer.from(typed) : await bytesOf(value, file, terminal);
-  const put = options.toUtf8 || encoding ? toUtf8(file ?? 'the value', given, encoding) : given;
-  if (isAlsoUtf8(given, encoding))
+  const converter = options.toUtf8 || encoding ? await import('../../../terminal/files/to-utf8.js') : undefined;
+  const put = converter?.toUtf8(file ?? 'the value', given, encoding) ?? given;
+  if (converter?.isAlsoUtf8(given, encoding))
     terminal.writeError(`warning: the value is also valid UTF-8; if it is not ${encoding}, omit --encoding`);
   if (secret && /^[^\n]+\n$/.test(Buffer.from(put).toString()))
     terminal.writeError('warning: the trailing newline is part of the secret; echo adds one, printf does not');

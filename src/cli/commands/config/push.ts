@@ -10,10 +10,10 @@ import { confirmed } from '../../../terminal/auth/prompts.js';
 import { callCommand } from '../../../terminal/call.js';
 import { startChange } from '../../../terminal/change.js';
 import { CommandError, CommandExit } from '../../../terminal/exit-codes.js';
+import { encodingOption } from '../../../terminal/files/encoding-option.js';
 import { GitHead } from '../../../terminal/files/git-history.js';
 import { withoutEditorArtifacts } from '../../../terminal/files/saved-text.js';
 import { checkValues, strictOption, type Value } from '../../../terminal/files/syntax.js';
-import { encodingOption } from '../../../terminal/files/to-utf8.js';
 import { type Base, markSynced, writeBase } from '../../../terminal/folder/base.js';
 import {
   type Change,

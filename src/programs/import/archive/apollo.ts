@@ -7,7 +7,7 @@ import * as z from 'zod';
 import { contentTypeOfFormat } from '../../../base/documents/content-type.js';
 import { propertiesText } from '../../../base/formats/properties-text.js';
 import { decodeTextFile } from '../../../base/system/text-file.js';
-import { declaringUtf8 } from '../../../terminal/files/to-utf8.js';
+import { declaringUtf8 } from '../../../terminal/files/saved-text.js';
 import { type Exported, textOf, unreadable } from './exported.js';
 import type { Files } from './zip.js';
 

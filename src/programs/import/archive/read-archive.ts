@@ -1,5 +1,4 @@
 import { isUtf8 } from 'node:buffer';
-import { candidateEncodings, formatEncodings } from '../../../base/text/encodings.js';
 import { matchesGlob } from '../../../base/text/glob.js';
 import { CommandError, CommandExit } from '../../../terminal/exit-codes.js';
 import { fileToUtf8, isAlsoUtf8, keptAsUtf8 } from '../../../terminal/files/to-utf8.js';
@@ -72,13 +71,8 @@ function* warningsOf(
   for (const pattern of skip)
     if (!names.some((name) => matchesEither(name, pattern)))
       yield `--skip ${pattern} matches no document; it must match an entire name, such as ${names[0]}`;
-  for (const { name, value } of wanted) {
-    const candidates = value && !isUtf8(value) && candidateEncodings(value);
-    if (!candidates) continue;
-    const advice =
-      candidates.length > 0 ? `; it could be ${formatEncodings(candidates)}, which --encoding converts` : '';
-    yield `${name} is not UTF-8 and is imported unchanged${advice}`;
-  }
+  for (const { name, value } of wanted)
+    if (value && !isUtf8(value)) yield `${name} is not UTF-8 and is imported unchanged; --encoding converts text`;
   for (const { path, value } of fromNacos === undefined ? [] : found)
     if (value && isAlsoUtf8(value, encoding)) yield keptAsUtf8(path, encoding);
 }

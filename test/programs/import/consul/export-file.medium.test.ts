@@ -31,7 +31,7 @@ async function importFile(content: string | Buffer, ...args: string[]) {
   return test.command(['--from-consul-export', file, ...args]);
 }
 
-it.each([...unambiguousEncodings, 'UTF-16LE'] as const)('reads a file in %s with CRLF', async (encoding) => {
+it.each(unambiguousEncodings)('reads a file in %s with CRLF', async (encoding) => {
   const result = await importFile(savedAs(encoding, exported.replaceAll('\n', '\r\n')));
   expect(result).toEqual({ code: 0, text: expect.stringContaining('the same 2 keys under "app/"') });
   expect(await test.keys()).toEqual(['app/folder/', 'app/grüße']);
