@@ -2,17 +2,16 @@
 import { isDenial } from '../base/errors.js';
 import { reasonOf } from '../client/errors.js';
 
-/** Returns true if the member is too old for a request, or the caller may not make it. */
-export function isUnavailableCheck(error: unknown): boolean {
+export function isDenied(error: unknown): boolean {
   const reason = reasonOf(error);
-  return reason === 'UNIMPLEMENTED' || reason === 'LEVEL_NOT_KNOWN' || (reason !== undefined && isDenial(reason));
+  return reason !== undefined && isDenial(reason);
 }
 
 export async function optionalRead<T>(read: Promise<T>): Promise<T | undefined> {
   try {
     return await read;
   } catch (error) {
-    if (isUnavailableCheck(error)) return undefined;
+    if (isDenied(error)) return undefined;
     throw error;
   }
 }

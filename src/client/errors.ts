@@ -58,7 +58,7 @@ export function failureOf(failed: CallFailure, address: string): Failure {
     case Code.DEADLINE_EXCEEDED:
       return { error: new QuorateError('DEADLINE_EXCEEDED', text), retry: 'never', isUnsent };
     case Code.UNIMPLEMENTED:
-      return { error: new QuorateError('UNIMPLEMENTED', text + peerPortHint(failed.details)), retry: 'never' };
+      return { error: new QuorateError('UNIMPLEMENTED', text), retry: 'never' };
     // Members may differ in their clocks, and during a rotation in the CAs that they trust.
     case Code.UNAUTHENTICATED:
       return { error: new QuorateError('CONNECTION_REJECTED', text, { code: nameOf(failed.code) }), retry: 'once' };
@@ -68,18 +68,6 @@ export function failureOf(failed: CallFailure, address: string): Failure {
     default:
       return { error: unknown(failed.code, text), retry: 'never' };
   }
-}
-
-/**
- * Returns a hint if the client seems to have connected to the peer port, which version 0.1.0 does not report itself.
- * Every version implements these methods on the client port.
- */
-function peerPortHint(details: string): string {
-  return /\/quorate\.v1\.(?:ConfigService|RegistryService|ClusterService)\/(?:Get|Put|Watch|Register|Status|ListMembers)$/.test(
-    details,
-  )
-    ? ': this may be the peer port; clients must connect to the "client" address in cluster.yml'
-    : '';
 }
 
 /** UNAVAILABLE is always retryable on another member, even if a newer member sends an unknown reason. */

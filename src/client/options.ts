@@ -130,7 +130,7 @@ export interface Tuning {
   readonly acknowledgeMs: number;
   /** How often the client tries to merge the streams of its service views. */
   readonly mergeMs: number;
-  /** How often load balancers poll a service's settings, which cannot be watched. */
+  /** How often load balancers poll a service's settings, in case their watch has missed a change. */
   readonly settingsMs: number;
   /** How long a starting program waits for the cluster before it uses cached instances, or goes on unregistered. */
   readonly startMs: number;

@@ -124,12 +124,7 @@ export async function clusterIdentity(
 /** Asks the cluster for the user name if the client authenticates with a token or certificate. */
 async function loginName(client: QuorateClient, { user, token, tokenFile, tls }: Servers): Promise<string | undefined> {
   if (user || !(token || tokenFile || tls?.cert)) return user;
-  try {
-    return (await client.auth.whoAmI()).user;
-  } catch (error) {
-    if (reasonOf(error) === 'UNIMPLEMENTED') return undefined;
-    throw error;
-  }
+  return (await client.auth.whoAmI()).user;
 }
 
 /** Extracts the underlying system error from the client's message for a failure to connect. */

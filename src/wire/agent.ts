@@ -26,6 +26,3 @@ export const agentPaths = {
   leave: 'internal/agent/leave/',
   dns: 'internal/agent/dns',
 } as const;
-
-/** The body of a rejected join. Members before 0.11.0 send it for any IPv6 address. */
-export const invalidNodeAddress = 'Invalid node address';

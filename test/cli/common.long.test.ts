@@ -168,7 +168,6 @@ describe('completion', () => {
 
 describe('doctor', () => {
   it.each<[string, Partial<MemberStatus>, string]>([
-    ['disk', { syncMeanMs: 30 }, 'SSD'],
     ['disk', { syncMeanMs: 0.7, recentSyncMs: 400 }, 'SSD'],
     ['files', { openFilesLimit: 1024 }, 'ulimit'],
     ['memory', { memoryLimitBytes: 1 }, 'more memory'],

@@ -50,7 +50,6 @@ test.each([
 test.each([
   ["a member's share under quorate up", 900, 300, 900],
   ['a small drift', 900, 900, 890],
-  ['a member that does not report its first limit', 0, 300, 900],
 ])('%s is no change of the limit', (_what, startup, share, now) => {
   expect(afterChange(startup, share, now)).toHaveLength(1);
 });

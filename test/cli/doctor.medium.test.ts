@@ -155,12 +155,12 @@ describe("the members' safeguards", () => {
     nodeVersion: '',
   };
 
-  async function membersWith(...changes: (Partial<Safeguards> | null)[]): Promise<MemberView[]> {
+  async function membersWith(...changes: Partial<Safeguards>[]): Promise<MemberView[]> {
     const views = await memberViews(servers(), 60_000, false);
     return changes.flatMap((change) =>
       views.map(({ status, ...view }) => ({
         ...view,
-        status: status && { ...status, wallClockMs: now, safeguards: change && { ...good, ...change } },
+        status: status && { ...status, wallClockMs: now, safeguards: { ...good, ...change } },
       })),
     );
   }
@@ -174,14 +174,8 @@ describe("the members' safeguards", () => {
     [[{}, { lastScrapeMs: now - hourMs }], ['monitoring']],
     [[{}, { restrictsChecks: false }], ['probes']],
   ])('%j warns about %j', async (changes, checks) => {
-    const found = checkSafeguards(await membersWith(...changes), false);
+    const found = checkSafeguards(await membersWith(...changes));
     expect(found.filter(({ state }) => state !== 'ok').map(({ check }) => check)).toEqual(checks);
-  });
-
-  it('are unknown while a member is too old to report them', async () => {
-    const members = await membersWith({}, null);
-    expect(checkSafeguards(members, false)).toEqual([]);
-    expect(checkSafeguards(members, true).map(({ state }) => state)).toEqual(['warning', 'warning', 'warning']);
   });
 });
 

@@ -10,7 +10,7 @@ import { StatusResponse } from '../../src/wire/proto/gen/quorate.js';
 
 const memberOf = (id: number) => ({ id, name: `n${id}`, clientAddress: `h${id}:1`, peerAddress: '', learner: id > 3 });
 const members = [1, 2, 3, 4].map(memberOf);
-const blank = { ...StatusResponse.decode(Buffer.alloc(0)), clusterId: 1, term: 1, revision: 1 };
+const blank = { ...StatusResponse.decode(Buffer.alloc(0)), clusterId: 1, term: 1, revision: 1, startedAtMs: 1 };
 
 /** A member's responses to successive status polls. The last one repeats. */
 type StatusResponses = (Partial<MemberStatus> | 'away')[];
@@ -20,16 +20,14 @@ class SimulatedCluster {
   readonly responses = new Map<string, StatusResponses>();
   private leaderId = 1;
 
-  constructor(private readonly startedAtMs = 1) {}
-
   async status({ endpoint }: { readonly endpoint?: string } = {}): Promise<MemberStatus> {
     const { id: memberId, name } = memberOf(Number(endpoint?.[1]));
     const responses = this.responses.get(name) ?? [];
     const response = responses.length > 1 ? responses.shift() : responses[0];
     if (response === 'away') throw new QuorateError('UNREACHABLE', 'away');
-    const { leaderId, startedAtMs } = this;
+    const { leaderId } = this;
     const role = memberId === leaderId ? 'LEADER' : 'FOLLOWER';
-    return { ...blank, memberId, name, role, leaderId, startedAtMs, commitIndex: 9, appliedIndex: 9, ...response };
+    return { ...blank, memberId, name, role, leaderId, commitIndex: 9, appliedIndex: 9, ...response };
   }
 
   async transferLeadership(leaderName = '') {
@@ -62,14 +60,11 @@ describe('a rolling restart', () => {
     expect(cluster.steps).toEqual(['n4', 'n2', 'n3', 'n2 leads', 'n1']);
   });
 
-  it.each([1, 0])(
-    'waits for a member that stops only after the restart command has exited (started at %i)',
-    async (at) => {
-      const cluster = new SimulatedCluster(at);
-      await cluster.roll([{}, 'away', { startedAtMs: 2 * at }], 60_000, members.slice(1, 3));
-      expect(cluster.steps).toEqual(['n2', 'n3']);
-    },
-  );
+  it('waits for a member that stops only after the restart command has exited', async () => {
+    const cluster = new SimulatedCluster();
+    await cluster.roll([{}, 'away', restarted], 60_000, members.slice(1, 3));
+    expect(cluster.steps).toEqual(['n2', 'n3']);
+  });
 
   it.each<[string, StatusResponses | Error]>([
     ['the member is still the same process', [{}]],

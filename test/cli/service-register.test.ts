@@ -1,5 +1,5 @@
 import { expect, it, onTestFinished } from 'vitest';
-import { registryService } from '../../src/wire/proto/gen/quorate.js';
+import { configService, registryService } from '../../src/wire/proto/gen/quorate.js';
 import { FakeCluster } from '../client/fake-server.js';
 import { until } from '../support/until.js';
 import { FakeTerminal } from './fake-terminal.js';
@@ -9,6 +9,7 @@ it('does not claim a deregistration that has failed', async () => {
   const cluster = await FakeCluster.start(1);
   onTestFinished(() => cluster.stop());
   const member = cluster.member(0);
+  member.onUnary(configService.list, (_request, call) => call.reject('PERMISSION_DENIED'));
   member.onUnary(registryService.register, (_request, call) => call.respond({ lease: 'aa', ttlMs: 10_000 }));
   member.onUnary(registryService.deregister, (_request, call) => call.reject('PERMISSION_DENIED'));
   const terminal = new FakeTerminal();

@@ -100,6 +100,8 @@ describe('a client', () => {
       memberId: 8,
       term: 9,
       revision: 10,
+      xdsAddress: '',
+      cpu: null,
     });
     cluster.member(1).kill();
     await expect(client.cluster.status({ endpoint: cluster.member(1).address })).rejects.toMatchObject({

@@ -1,11 +1,11 @@
-/** The compiler checks that programs written for the types of release 0.2.0 still compile. */
+/** The compiler checks the types of health checks in requests and responses. */
 import { expect, it } from 'vitest';
 import type { HealthCheck, HttpHealthCheck, Instance, ServiceInfo } from '../../src/client/index.js';
 import { healthCheckMessage } from '../../src/client/registry/health-check.js';
 
 const pace = { port: 80, intervalMs: 1_000, timeoutMs: 500, rise: 1, fall: 1 };
 
-it('a check in a response is a Required<HealthCheck>, which needs none of the later options', () => {
+it('a check in a response is a Required<HealthCheck>, which needs none of the HTTP or TLS options', () => {
   const http: Required<HttpHealthCheck> = { kind: 'http', path: '/', tls: false, ...pace };
   const written: readonly Required<HealthCheck>[] = [http, { kind: 'grpc', service: '', tls: false, ...pace }];
   const ofInstance: Instance['checks'] = written;

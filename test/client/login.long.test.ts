@@ -96,12 +96,6 @@ describe('a password', () => {
     );
   });
 
-  it('is ignored if the members do not support authentication', async () => {
-    await root.auth.disable();
-    vi.spyOn(Authenticator.prototype, 'login').mockRejectedValue(new QuorateError('UNIMPLEMENTED', 'no such method'));
-    expect(await put(client(ann))).toBe('ok');
-  });
-
   it('renews its session daily, even if no request is denied', async () => {
     await root.auth.disable();
     const own = client(ann);

@@ -148,7 +148,7 @@ test('a rejected shared stream continues as one stream per view, which notice a 
   const { registry } = cluster.client({}, { mergeMs: 60_000 });
   const [a, b] = [registry.view('prod', 'a'), registry.view('prod', 'b')];
   const shared = await watchNumber(0);
-  expect(shared).toMatchObject({ withSettings: true, skipSettings: ['a', 'b'] });
+  expect(shared).toMatchObject({ services: ['a', 'b'], withSettings: false });
   sendSnapshot(shared, 5);
   await a.ready();
   shared.stream.reject('INVALID_FIELD');

@@ -264,19 +264,6 @@ describeInBrowser('the timeline in the console', (visit) => {
     await sees(entries(page).filter({ hasText: 'Set floor/db/d1 to DOWN' }), 'console');
   });
 
-  it('keeps the overview working while the feature level is too low', async () => {
-    await client.config.put('old/motd', 'hello', { author: 'ann' });
-    const visitor = await visit(cluster.endpoints);
-    await visitor.context.route(/api\/v1\/(change-log|degradations)/, (route) =>
-      route.fulfill({ status: 400, json: { reason: 'LEVEL_NOT_KNOWN', message: 'upgrade all members' } }),
-    );
-    const page = await visitor.open('/');
-    await sees(page, 'ann published version 1');
-    expect(await page.getByRole('alert').count()).toBe(0);
-    await follow(page, 'All changes');
-    await sees(page, 'Upgrade all members');
-  });
-
   it('shows a reader only permitted entries, and no actions', async () => {
     const { auth, config } = client;
     for (const text of ['one', 'two']) await config.put('team/motd', text, { comment: `motd ${text}` });

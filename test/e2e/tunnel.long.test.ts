@@ -220,12 +220,10 @@ describe.runIf(process.platform === 'linux')('through a tunnel', () => {
     const transport = lightTransport(endpoint, undefined, defaultTuning);
     onTestFinished(() => transport.close());
     const header = await new Promise((resolve) =>
-      identify(transport, { credentials: () => ({}), deadline: Date.now() + 60_000 }, (failure, found) =>
-        resolve(failure ?? found),
-      ),
+      identify(transport, { deadline: Date.now() + 60_000 }, (failure, found) => resolve(failure ?? found)),
     );
     expect(header).toMatchObject({ clusterId, timelineId });
     const { headers } = await fetch(`http://${endpoint}/v1/status/leader`);
-    if (!script) expect(headers.get(lineageHeader)).toBe(lineageOf({ clusterId, eraId: timelineId }));
+    expect(headers.get(lineageHeader)).toBe(lineageOf({ clusterId, eraId: timelineId }));
   });
 });

@@ -1,6 +1,6 @@
 /** The user and the Git commit behind a document version. */
 
-/** The parts of a version's history that are recorded from feature level 17. Each is absent if it does not apply. */
+/** The parts of a version's history that say where it came from. Each is absent if it does not apply. */
 export interface Provenance {
   /** The authenticated user. The cluster records it, whereas the author is whatever the caller stated. */
   readonly user?: string | undefined;

@@ -61,7 +61,6 @@ export function ruleText({ issuer, claims }: WorkloadRule): string {
 
 export const authDisabledText = 'authentication is disabled: anyone who can connect has full access';
 
-/** The list of permissions is also empty if the member is too old to compute it. */
 export function permissionsText({ permissions, grants }: TokenInfo): string {
   return permissions.length > 0 ? permissions.join(', ') : `at most ${grants.join(', ')}`;
 }

@@ -135,7 +135,7 @@ async function refresh(
   return before.map((member) => ({ ...member, status: undefined }));
 }
 
-function statusJson({ members, conditions, failure, wasRead }: ClusterView): object {
+function statusJson({ members, conditions, wasRead }: ClusterView): object {
   const freezes = conditions
     .filter(({ kind }) => kind === 'freeze')
     .map(({ namespace, reason = '', author = '', sinceMs, untilMs }) => ({
@@ -160,7 +160,7 @@ function statusJson({ members, conditions, failure, wasRead }: ClusterView): obj
     })),
     ...(wasRead && { freezes }),
     conditions,
-    conditionsComplete: wasRead && failure === undefined,
+    conditionsComplete: wasRead,
   };
 }
 

@@ -32,7 +32,7 @@ function memberFacts(
 }
 
 /**
- * Returns the leader's alarms, which are the most current, plus local alarms and stalls, which an older leader does not
+ * Returns the leader's alarms, which are the most current, plus local alarms and stalls, which the leader may not
  * know. Without a leader, returns all alarms.
  */
 export function alarmsOf(members: readonly MemberView[]): AlarmFacts[] {

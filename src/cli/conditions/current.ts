@@ -2,18 +2,16 @@
 import type { ClusterCondition } from '../../base/conditions/condition.js';
 import { bySeverity, findConditions, sourceOf } from '../../base/conditions/table.js';
 import { QuorateError } from '../../base/errors.js';
-import { since } from '../../base/levels.js';
 import { describeInstant, utcText } from '../../base/text/instant.js';
 import type { Servers } from '../../terminal/call.js';
-import { leaderOf, type MemberView, quorumWitness, withConnection } from '../../terminal/connect/member-views.js';
+import { leaderOf, type MemberView, withConnection } from '../../terminal/connect/member-views.js';
 import { clusterFacts } from './cluster-facts.js';
-import { factsOfOlderMember } from './older-members.js';
 
 export interface CurrentConditions {
   readonly conditions: readonly ClusterCondition[];
   /** Why the list may be incomplete. */
   readonly failure?: string | undefined;
-  /** False if not even the freezes could be read. */
+  /** False if no member has listed its conditions. */
   readonly wasRead: boolean;
 }
 
@@ -36,21 +34,14 @@ async function listedByMember(
 ): Promise<CurrentConditions> {
   const leader = leaderOf(members);
   const responding = members.filter(({ status }) => status);
-  const listing = responding.filter(({ status }) => (status?.knownLevel ?? 0) >= since.conditions);
-  const candidates = listing.length > 0 ? listing : responding;
   const member =
-    candidates.find(({ name }) => name === leader) ??
-    candidates.find(({ status }) => status?.appliedIndex) ??
-    candidates[0];
-  if (!member?.status) return { conditions: [], wasRead: false };
-  const state = { level: member.status.level, hasQuorum: leader !== undefined || quorumWitness(members) !== undefined };
+    responding.find(({ name }) => name === leader) ??
+    responding.find(({ status }) => status?.appliedIndex) ??
+    responding[0];
+  if (!member) return { conditions: [], wasRead: false };
   const only = { ...servers, endpoints: [member.address], timeoutMs };
   try {
-    return await withConnection(only, async (client, connection) => {
-      if (listing.length > 0) return { conditions: await client.cluster.conditions(), wasRead: true };
-      const { facts, failure } = await factsOfOlderMember({ client, connection }, state);
-      return { conditions: findConditions(facts, Date.now()), failure, wasRead: facts.freezes !== undefined };
-    });
+    return { conditions: await withConnection(only, (client) => client.cluster.conditions()), wasRead: true };
   } catch (error) {
     if (!(error instanceof QuorateError)) throw error;
     return { conditions: [], failure: error.message, wasRead: false };

@@ -1,4 +1,4 @@
-/** Diagnoses running members from their status. Version 0.1.0 omits some fields, which then read as 0. */
+/** Diagnoses running members from their status. */
 import { isStarved } from '../../base/cpu-shortage.js';
 import { packageVersion } from '../../base/package.js';
 import { noQuorumRemedy } from '../../base/text/lost-quorum.js';
@@ -167,11 +167,8 @@ function checkFreeSpace({ name, diskFreeBytes, alarms }: MemberStatus): Finding 
   );
 }
 
-function checkSyncs({ name, recentSyncMs, syncMeanMs, cpu }: MemberStatus): Finding | false {
-  if (recentSyncMs > 0)
-    return checkFsync(name, recentSyncMs, cpu && isStarved(cpu) ? ' apart from waits for a CPU' : '');
-  // An older member reports only the mean.
-  return syncMeanMs > 0 && checkFsync(name, syncMeanMs, ' since startup, including waits for a CPU');
+function checkSyncs({ name, recentSyncMs, cpu }: MemberStatus): Finding | false {
+  return recentSyncMs > 0 && checkFsync(name, recentSyncMs, cpu && isStarved(cpu) ? ' apart from waits for a CPU' : '');
 }
 
 function examineMember(
@@ -182,7 +179,7 @@ function examineMember(
   const { name, openFilesLimit, quotaBytes, certificateEndMs, caEndMs } = status;
   const isPartitioned = status.leaderId === 0 || status.leaderContactAgeMs > idleTimeoutMs;
   const ports = `responds at ${address} ${isPartitioned ? 'but has no contact with a leader' : 'and is in contact with the leader'}`;
-  const isPlain = clockOffsetMs !== undefined && certificateEndMs === 0;
+  const isPlain = certificateEndMs === 0;
   return [
     finding(
       'ports',

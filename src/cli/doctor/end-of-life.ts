@@ -17,7 +17,6 @@ const endOfLife: Readonly<Record<number, string>> = {
 
 const note = 'this version of Node.js still works, but gets no security fixes: move to a supported LTS release';
 
-/** Members before 0.6.0 do not report their version of Node.js. */
 export function noteEndOfLife(
   members: readonly MemberView[],
   ownVersion = process.versions.node,

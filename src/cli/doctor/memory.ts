@@ -12,7 +12,7 @@ type Status = Pick<MemberStatus, 'name' | 'memory' | 'memoryBytes' | 'memoryLimi
 
 export function checkMemberMemory({ name, memory, memoryBytes, memoryLimitBytes }: Status): Finding[] {
   const findings: Finding[] = [];
-  const startupBytes = memory?.startupLimitBytes || memoryLimitBytes;
+  const startupBytes = memory?.startupLimitBytes ?? memoryLimitBytes;
   const hasChanged = Math.abs(memoryLimitBytes - startupBytes) > minChange * startupBytes;
   const advice = hasChanged && memoryLimitBytes > startupBytes ? restart : moreMemory;
   if (memory?.unreclaimableBytes) {

@@ -28,14 +28,13 @@ export async function examineProduction(
       ),
     ),
   );
-  return [checkQuorum(members), ...checkSafeguards(members, isStrict), ...rules.flat()];
+  return [checkQuorum(members), ...checkSafeguards(members), ...rules.flat()];
 }
 
 function notChecked(check: Finding['check'], error: unknown, isStrict: boolean): Finding[] {
   if (!(error instanceof QuorateError)) throw error;
   const warning = (advice: string) => [finding(check, 'cluster', 'warning', `not checked: ${error.message}`, advice)];
   if (isDenial(error.reason)) return isStrict ? warning('run this as an administrator, such as with --user root') : [];
-  if (error.reason === 'UNIMPLEMENTED' || error.reason === 'LEVEL_NOT_KNOWN')
-    return isStrict ? warning('upgrade the members (docs/operations/upgrade.md)') : [];
+  if (error.reason === 'LEVEL_NOT_KNOWN') return warning('run "quorate cluster upgrade"');
   return warning('try again with a longer --timeout');
 }

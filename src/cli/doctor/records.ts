@@ -13,11 +13,9 @@ export async function examineRecords(
   members: readonly MemberView[],
   timeoutMs: number,
 ): Promise<Finding[]> {
-  // Listing requires a quorum, and a member newer than 0.2.
-  const endpoints = members
-    .filter(({ status }) => status && canList(status.serverVersion))
-    .map(({ address }) => address);
-  if (endpoints.length === 0 || !leaderOf(members)) return [];
+  // Listing requires a quorum.
+  if (!leaderOf(members)) return [];
+  const endpoints = members.flatMap(({ status, address }) => (status ? address : []));
   try {
     const { records, total } = await withConnection({ ...servers, endpoints }, ({ cluster }) =>
       cluster.invalidRecords({ timeoutMs }),
@@ -36,8 +34,4 @@ export async function examineRecords(
     const retry = 'try "quorate cluster invalid-records" with a longer --timeout';
     return [finding('records', 'cluster', 'warning', `not checked: ${error.message}`, retry)];
   }
-}
-
-function canList(version: string): boolean {
-  return !/^0\.[12]\./.test(version);
 }

@@ -33,18 +33,12 @@ export function checkQuorum(members: readonly MemberView[]): Finding {
 }
 
 /** Members that do not respond are left out, because each is already a failure. */
-export function checkSafeguards(members: readonly MemberView[], isStrict: boolean): Finding[] {
+export function checkSafeguards(members: readonly MemberView[]): Finding[] {
   const responding = inOrder(members).flatMap(({ status }) => status ?? []);
   const reports = responding.flatMap(({ safeguards, name, wallClockMs }) =>
     safeguards ? { ...safeguards, name, wallClockMs } : [],
   );
-  if (reports.length === responding.length) return [checkBackups(reports), checkScrapes(reports), checkProbes(reports)];
-  if (!isStrict) return [];
-  const old = responding.filter(({ safeguards }) => !safeguards).map(({ name }) => name);
-  const found = `not checked: not reported by ${old.join(', ')}`;
-  return (['backups', 'monitoring', 'probes'] as const).map((check) =>
-    finding(check, 'cluster', 'warning', found, 'upgrade the members (docs/operations/upgrade.md)'),
-  );
+  return [checkBackups(reports), checkScrapes(reports), checkProbes(reports)];
 }
 
 /** Every backup has all the data, so one member's is enough. */

@@ -1,12 +1,12 @@
 /** Looks up the content types of documents that were read as raw keys. The type is stored in the history. */
 import { present } from '../../base/assert.js';
 import { Code } from '../../base/errors.js';
-import type { ConfigClient, ConfigDocument } from '../../client/index.js';
+import type { ConfigClient } from '../../client/index.js';
 import { splitNamespace } from '../../core/model/config-keys.js';
 import { looksEncrypted } from '../../core/model/secret.js';
 import { type EtcdServer, RejectionError } from '../../programs/import/etcd-server.js';
 import { rangeOf } from '../../programs/import/key-range.js';
-import { CommandError, CommandExit, exitCodeOf } from '../../terminal/exit-codes.js';
+import { CommandExit, exitCodeOf } from '../../terminal/exit-codes.js';
 import { type KeyValue, kvService } from '../../wire/proto/gen/etcd.js';
 
 export const documentsRoot = '/quorate/config/';
@@ -56,11 +56,8 @@ export class ContentTypes {
   }
 
   private async fetchType(document: KeyValue): Promise<string> {
-    const name = documentNameOf(document);
-    const { namespace, key } = present(splitNamespace(name), 'a document key has a namespace');
+    const { namespace, key } = present(splitNamespace(documentNameOf(document)), 'a document key has a namespace');
     const revision = Number(this.revision);
-    const isExported = (version: ConfigDocument) =>
-      version.key === key && version.revision === Number(document.mod_revision);
     // A key sorts first among those that start with it.
     const page = await this.config.listPage(namespace, {
       prefix: key,
@@ -69,14 +66,7 @@ export class ContentTypes {
       keysOnly: true,
       stable: true,
     });
-    // A member of 0.7.0 or older lists only its latest revision, and its history may have lost the exported version.
-    const found =
-      page.revision === revision
-        ? page.documents[0]
-        : (page.documents.find(isExported) ??
-          (await this.config.history(name, { withoutValues: true })).find(isExported));
-    if (found) return found.contentType;
-    throw new CommandError(`${name} changed too often during the export: run the export again`);
+    return present(page.documents[0], 'an exported document exists at the revision of the export').contentType;
   }
 }
 

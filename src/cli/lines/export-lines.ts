@@ -1,7 +1,6 @@
 /** `quorate export`: generates the lines for the cluster's data at one revision. */
 
 import { keyOf } from '../../base/ids.js';
-import { reasonOf } from '../../client/errors.js';
 import type { ConfigClient } from '../../client/index.js';
 import { looksEncrypted } from '../../core/model/secret.js';
 import { isZnode } from '../../core/model/znode-path.js';
@@ -73,23 +72,9 @@ export async function* exportDocuments(
 }
 
 async function* namespaceLines(config: ConfigClient, namespace: string, exported: Exported): AsyncGenerator<string> {
-  try {
-    const { merge, checkForm, approvals } = await config.namespace(namespace);
-    if (merge && !checkForm && approvals === 0 && !(await hasPolicies(config, namespace)))
-      exported.completeNamespaces++;
-    if (merge) yield formatLine({ kind: 'namespace', namespace, merge });
-  } catch (error) {
-    // Version 0.1.0 has no namespace settings.
-    if (reasonOf(error) !== 'UNIMPLEMENTED') throw error;
-  }
-}
-
-async function hasPolicies({ policies }: ConfigClient, namespace: string): Promise<boolean> {
-  try {
-    return (await policies.list(namespace)).length > 0;
-  } catch (error) {
-    // Version 0.3.0 has no release policies.
-    if (reasonOf(error) === 'UNIMPLEMENTED') return false;
-    throw error;
-  }
+  const { merge, checkForm, approvals } = await config.namespace(namespace);
+  if (!merge) return;
+  if (!checkForm && approvals === 0 && (await config.policies.list(namespace)).length === 0)
+    exported.completeNamespaces++;
+  yield formatLine({ kind: 'namespace', namespace, merge });
 }

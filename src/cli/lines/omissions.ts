@@ -1,5 +1,4 @@
 /** Lists the cluster data that an export omits. */
-import { reasonOf } from '../../client/errors.js';
 import type { QuorateClient } from '../../client/index.js';
 import { nodeRoot } from '../../core/model/agent-record.js';
 import { HISTORY_ROOT } from '../../core/model/config-keys.js';
@@ -48,10 +47,9 @@ export async function* omissions(source: Source, scope: Scope, exported: Exporte
       const found = await count();
       if (found > 0) yield `omitted: ${name} (${found})`;
     } catch (error) {
-      // The export itself is complete, so a compaction or an older cluster must not make it fail here.
-      const isUnsupported = ['LEVEL_NOT_KNOWN', 'UNIMPLEMENTED'].includes(reasonOf(error) ?? '');
-      if (!isUnsupported && !(error instanceof RejectionError) && exitCodeOf(error) !== CommandExit.DENIED) throw error;
-      if (!isUnsupported) unchecked.push(name);
+      // The export itself is complete, so a compaction must not make it fail here.
+      if (!(error instanceof RejectionError) && exitCodeOf(error) !== CommandExit.DENIED) throw error;
+      unchecked.push(name);
     }
   }
   // No API tells whether a ZooKeeper client has written a key.

@@ -1,7 +1,6 @@
 /** Fetches and formats the list of what remains after something was taken away. */
 import { errorMessage } from '../../base/thrown.js';
 import { plainRemains } from '../../client/auth/remains.js';
-import { reasonOf } from '../../client/errors.js';
 import type { Remains, RemainsSubject } from '../../client/index.js';
 import { counted, escapeControls } from '../../terminal/output/table.js';
 import type { Session } from '../../terminal/session.js';
@@ -26,8 +25,7 @@ export async function fetchRemains(
   try {
     return client.auth.ownRemains ?? (await client.auth.remains(subjects));
   } catch (error) {
-    const isOld = reasonOf(error) === 'UNIMPLEMENTED';
-    return { ...unknown, failure: isOld ? 'the member is older than version 0.8.0' : errorMessage(error) };
+    return { ...unknown, failure: errorMessage(error) };
   }
 }
 

@@ -103,22 +103,18 @@ export class RollingRestart {
    */
   private async restart(member: ClusterMember, before: MemberStatus | undefined): Promise<MemberStatus> {
     const askedAt = performance.now();
-    const isNew = ({ startedAtMs, wallClockMs }: MemberStatus, wasDown: boolean): boolean => {
-      if (!before) return wallClockMs - startedAtMs <= performance.now() - askedAt;
-      // Version 0.1.0 does not report its start time.
-      return startedAtMs !== before.startedAtMs || (wasDown && startedAtMs === 0);
-    };
+    const isNew = ({ startedAtMs, wallClockMs }: MemberStatus): boolean =>
+      before ? startedAtMs !== before.startedAtMs : wallClockMs - startedAtMs <= performance.now() - askedAt;
     let deadline: number | undefined;
     const ran = this.options.restart(member).finally(() => {
       deadline = this.deadline();
     });
     ran.catch(() => {});
-    for (let wasDown = false; ; await sleep(pollMs)) {
+    for (; ; await sleep(pollMs)) {
       const status = await this.observer.statusOf(member);
-      wasDown ||= !status;
       if (deadline === undefined) continue;
       await ran;
-      if (status && isNew(status, wasDown)) return status;
+      if (status && isNew(status)) return status;
       if (performance.now() < deadline) continue;
       throw status
         ? new CommandError('the restart command succeeded, but the member is still the same process')

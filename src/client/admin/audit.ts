@@ -122,11 +122,9 @@ export class AuditClient {
     const entries: AuditEntry[] = [];
     let removed: Pick<AuditList, 'removedMembers'> = {};
     for (let pageToken = ''; ; ) {
-      // Older members ignore the filter by token, so small pages would take long to search.
-      const wanted = tokenName && pageToken ? limits.auditPageEntries : limit - entries.length;
-      const request = { ...filter, pageToken, limit: Math.min(wanted, limits.auditPageEntries) };
+      const request = { ...filter, pageToken, limit: Math.min(limit - entries.length, limits.auditPageEntries) };
       const page = await this.connection.unary(procedures.list, request, query, only);
-      entries.push(...page.entries.filter(({ token }) => !tokenName || token === tokenName).map(entryOf));
+      entries.push(...page.entries.map(entryOf));
       if (page.removedMembers.length > 0) removed = { removedMembers: page.removedMembers };
       pageToken = page.nextPageToken;
       if (pageToken === '' || entries.length >= limit)

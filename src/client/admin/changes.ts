@@ -73,10 +73,7 @@ export class ChangesClient {
       pageToken,
       read: readMessage(query),
     };
-    return filtered(
-      await this.connection.unary({ method: changeService.list, convert: pageOf }, request, query),
-      query,
-    );
+    return this.connection.unary({ method: changeService.list, convert: pageOf }, request, query);
   }
 
   /**
@@ -93,12 +90,6 @@ export class ChangesClient {
    * @throws QuorateError UNDO_CONFLICT if it has changed again since; UNDO_BLOCKED, NOT_UNDOABLE, CHANGE_NOT_FOUND
    */
   async undo(id: number, options?: UndoChangeOptions): Promise<Undone> {
-    // An older member would ignore the option, and undo only a part.
-    if (options?.whole && !options.ifPlan && !(await this.get(id, options)).group)
-      throw new QuorateError(
-        'LEVEL_NOT_KNOWN',
-        'this member cannot undo a whole change: upgrade it, or undo each entry',
-      );
     return undoChange(this.connection, id, options);
   }
 
@@ -124,14 +115,6 @@ function pageOf({ changes, nextPageToken, silent, unknownService, notCovered }: 
     unknownService,
     notCovered,
   };
-}
-
-/** Applies the filters that an older member ignores. Its entries have no group. */
-function filtered(page: ChangePage, { author, group, afterId = 0 }: ChangeQuery): ChangePage {
-  if (page.changes.every((each) => each.group)) return page;
-  const newer = page.changes.filter(({ id }) => id > afterId);
-  const changes = group ? [] : newer.filter((each) => !author || each.author === author || each.user === author);
-  return { ...page, changes, nextPageToken: newer.length < page.changes.length ? undefined : page.nextPageToken };
 }
 
 function changeOf({ change }: wire.GetChangeResponse): Change {

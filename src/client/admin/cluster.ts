@@ -2,7 +2,6 @@
 
 import { type ClusterCondition, severities } from '../../base/conditions/condition.js';
 import { QuorateError } from '../../base/errors.js';
-import { since } from '../../base/levels.js';
 import {
   type CompactResponse,
   clusterService,
@@ -111,7 +110,7 @@ export class ClusterClient {
 
   /**
    * Returns the cluster's ID and name. The name is empty if the responding member does not know it. `timelineId` changes
-   * when the cluster is restored or re-created, and is 0 below feature level 17.
+   * when the cluster is restored or re-created.
    */
   identity(
     options?: CallOptions,
@@ -154,7 +153,7 @@ export class ClusterClient {
   /**
    * Marks or unmarks a learner as a read replica, which shares the clients and the health checks with the voters. Mark
    * only learners at the voters' site.
-   * @throws QuorateError MEMBER_NOT_FOUND, INVALID_FIELD for a voter, LEVEL_NOT_KNOWN
+   * @throws QuorateError MEMBER_NOT_FOUND, INVALID_FIELD for a voter
    */
   setReadReplica(name: string, enabled: boolean, options?: CallOptions): Promise<void> {
     return this.connection.unary(procedures.setReadReplica, { name, enabled }, options);
@@ -297,23 +296,12 @@ function added({ member }: RpcResponse & { readonly member: Member | null }): Cl
   return clusterMember(member);
 }
 
-/** Defaults for the status fields that version 0.1.0 does not send. */
-const legacyStatusDefaults: Partial<StatusResponse> = {
-  wallClockMs: 0,
-  syncMeanMs: 0,
-  openFilesLimit: 0,
-  memoryLimitBytes: 0,
-  memory: null,
-  certificateEndMs: 0,
-  caEndMs: 0,
+/** Defaults for the status fields that a member may omit. A copy of the response has only those that were sent. */
+const statusDefaults: Partial<StatusResponse> = {
   xdsAddress: '',
   xdsAdvertised: '',
-  diskFreeBytes: 0,
-  diskReserveBytes: 0,
-  exposedZnodes: 0,
-  drill: false,
+  memory: null,
   safeguards: null,
-  recentSyncMs: 0,
   cpu: null,
 };
 
@@ -326,11 +314,8 @@ const procedures = {
     method: clusterService.status,
     convert({ header, ...status }: StatusResponse): MemberStatus {
       return {
-        ...legacyStatusDefaults,
+        ...statusDefaults,
         ...status,
-        // Version 0.1.0 does not report feature levels.
-        level: status.level || since.first,
-        knownLevel: status.knownLevel || since.first,
         clusterId: header?.clusterId ?? 0,
         memberId: header?.memberId ?? 0,
         term: header?.term ?? 0,

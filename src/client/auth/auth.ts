@@ -69,7 +69,7 @@ export interface TokenInfo {
   readonly derived?: true;
   /** Absent if it was not recorded. */
   readonly createdAt?: Date;
-  /** The creator, who is empty if anonymous, and the token that it used, if any. Recorded from feature level 22. */
+  /** The creator, who is empty if anonymous, and the token that it used, if any. Old tokens have none. */
   readonly createdBy?: { readonly user: string; readonly token?: string };
 }
 
@@ -216,15 +216,9 @@ export class AuthClient {
   /**
    * Replaces the key that signs sessions. All sessions and their streams end, including the caller's. Tokens, JWTs and
    * certificates keep working, and a client that has a password logs in again.
-   * @throws QuorateError LEVEL_NOT_KNOWN
    */
   async rotateSessionKey(options?: CallOptions): Promise<void> {
-    await this.change({ rotateSessionKey: true }, options).catch((thrown: unknown) => {
-      // An older member sees a request without a change.
-      if (!(thrown instanceof QuorateError) || thrown.metadata.field !== 'change') throw thrown;
-      const advice = 'update all members, then run "quorate cluster upgrade"';
-      throw new QuorateError('LEVEL_NOT_KNOWN', `this member is too old to rotate the session key: ${advice}`);
-    });
+    await this.change({ rotateSessionKey: true }, options);
   }
 
   /** Creates a user. */

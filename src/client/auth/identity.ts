@@ -117,7 +117,7 @@ export class Identity {
   }
 
   private onLoginFailed(error: QuorateError): Failure | undefined {
-    if (error.reason === 'USERS_OFF' || error.reason === 'UNIMPLEMENTED') return this.useMetadata(anonymousMetadata);
+    if (error.reason === 'USERS_OFF') return this.useMetadata(anonymousMetadata);
     if (error.reason === 'LOGIN_DELAYED') {
       const retryAfterMs = Math.min(Number(error.metadata.retryAfterMs) || firstWaitMs, maxWaitMs);
       return this.block({ error, retry: 'later', retryAfterMs }, retryAfterMs);

@@ -112,17 +112,11 @@ export class IssuersClient {
 
   /**
    * Adds an issuer. Members fetch its keys afterward; `test` waits for them.
-   * @throws QuorateError ISSUER_EXISTS, NO_MASTER_KEY, LEVEL_NOT_KNOWN
+   * @throws QuorateError ISSUER_EXISTS, NO_MASTER_KEY
    */
   async create(name: string, url: string, settings: IssuerOptions, options?: CallOptions): Promise<Issuer> {
     const request = { name, settings: { ...messageOf(settings), url }, requestId: this.connection.nextRequestId() };
-    const issuer = await this.connection.unary(procedures.create, request, options);
-    const { sessionLifetimeMs, disableDeviceFlow = false } = settings;
-    const hasLifetime = issuer.sessionLifetimeMs === (sessionLifetimeMs || limits.ssoSessionMs);
-    if (hasLifetime && issuer.disableDeviceFlow === disableDeviceFlow) return issuer;
-    // An older member ignores these settings, which would leave the issuer less restricted than requested.
-    await this.delete(name, options);
-    throw new QuorateError('LEVEL_NOT_KNOWN', 'these login settings need version 0.5.0: upgrade all members');
+    return this.connection.unary(procedures.create, request, options);
   }
 
   /** Changes the settings that are not undefined. */

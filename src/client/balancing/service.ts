@@ -21,7 +21,7 @@ import type { ViewChange } from '../watch/view.js';
 export interface ServiceSource {
   view(namespace: string, service: string, options?: RegistryViewOptions): RegistryView;
   getService(namespace: string, service: string, options?: ReadOptions): Promise<BalancingSettings>;
-  /** The interval for polling service settings, in milliseconds. Older members do not push them. */
+  /** The interval for polling service settings, in milliseconds. A member stops pushing them to a watch that falls behind. */
   readonly settingsMs: number;
   /** How long after an outage to keep vanished instances, in milliseconds. By default, they are not kept. */
   readonly healingMs?: number;

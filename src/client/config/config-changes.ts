@@ -93,19 +93,6 @@ export function mutationFields(connection: Connection, options?: MutationOptions
   };
 }
 
-/**
- * Returns true if the options use fields that older members ignore. Such a member would store a secret in plain text,
- * or own values as the whole document.
- */
-export function needsNewMembers({
-  secret,
-  layers,
-  part,
-  merge,
-}: Pick<PutOptions, 'secret' | keyof LayerOptions>): boolean {
-  return Boolean(secret || layers?.length || part === 'own' || merge);
-}
-
 function changeMessage(change: PublishChange, i: number): ConfigChangeIn {
   const named = { ...refOf(change.name), ifVersion: change.ifVersion };
   if ('put' in change) {

@@ -5,7 +5,6 @@ import {
   type ConfigChanges,
   type ConfigSnapshot,
   configService,
-  type Document,
   type WatchConfigRequestIn,
   type WatchConfigResponse,
 } from '../../wire/proto/gen/quorate.js';
@@ -75,11 +74,12 @@ export class ConfigSource implements WatchSource<ConfigEvent> {
       feedback: this.reporter,
       onResponse: ({ pace }: WatchConfigResponse) => this.reporter.onPace(pace),
       request: (afterRevision) => this.request(afterRevision),
-      items: ({ documents, deletions }: ConfigSnapshot) => this.documentsOf([...documents, ...deletions]),
+      items: ({ documents, deletions }: ConfigSnapshot) =>
+        [...documents, ...deletions].map((each) => new ConfigDocument(each)),
       changes: (revision, { documents, conflated }: ConfigChanges): ConfigChangesEvent => ({
         kind: 'changes',
         revision,
-        items: this.documentsOf(documents),
+        items: documents.map((each) => new ConfigDocument(each)),
         conflated,
       }),
     });
@@ -135,13 +135,6 @@ export class ConfigSource implements WatchSource<ConfigEvent> {
     const { reporter } = this;
     reporter.isOn = this.isBound || consumer !== undefined;
     return { ...selection, afterRevision, consumer, subscriber: reporter.subscriber, reports: reporter.isOn };
-  }
-
-  private documentsOf(documents: readonly Document[]): ConfigDocument[] {
-    const { keys } = this.selection;
-    // Older members ignore `keys` and send the whole namespace.
-    const selected = keys ? documents.filter(({ key }) => keys.includes(key)) : documents;
-    return selected.map((document) => new ConfigDocument(document));
   }
 
   private noted(event: ConfigEvent): ConfigEvent {

@@ -40,7 +40,6 @@ import {
   type DocumentValue,
   invalidName,
   mutationFields,
-  needsNewMembers,
   type PublishChange,
   type PublishOptions,
   type PutOptions,
@@ -52,13 +51,11 @@ import type { ForAllOption } from './consumer.js';
 import { ConfigDocument, type DocumentName, parseDocumentName } from './document.js';
 import {
   check,
-  checkMergeRules,
   type DocumentSource,
   getSource,
   layeringMessage,
   type Merged,
   mergedOf,
-  mergeRulesNotKnown,
   type SourceOptions,
 } from './layers.js';
 import { getNamespace, type NamespaceSettings, putNamespace } from './namespace-settings.js';
@@ -123,10 +120,7 @@ export interface ListOptions extends ReadOptions, ForAllOption {
 export interface ListPageOptions extends ListOptions {
   /** The `nextPageToken` of the previous page. */
   readonly pageToken?: string | undefined;
-  /**
-   * Lists the documents as they were at this revision, unless it has been compacted. An older member may ignore
-   * it, so compare the page's `revision`.
-   */
+  /** Lists the documents as they were at this revision, unless it has been compacted. */
   readonly revision?: number | undefined;
 }
 
@@ -175,7 +169,6 @@ export class ConfigClient {
   readonly proposals: ProposalClient;
   /** JSON Schemas that validate documents. */
   readonly schemas: SchemaClient;
-  private hasNewMembers = false;
 
   /** @internal Created by `connect()`. */
   constructor(private readonly connection: Connection) {
@@ -232,29 +225,7 @@ export class ConfigClient {
       ifVersion: options?.ifVersion,
       ...mutationFields(this.connection, options),
     };
-    const send = () => waitingCall(this.connection, procedures.put, request, options);
-    if (!options || !needsNewMembers(options)) return send();
-    return this.requireNewMembers([{ ...options, name, put: value, contentType }], options).then(send);
-  }
-
-  /**
-   * Verifies that all members support secrets and layers. The result is cached, because the feature level never
-   * decreases.
-   */
-  private async requireNewMembers(changes: readonly PublishChange[], options?: CallOptions): Promise<void> {
-    const usesSpring = changes.some((change) => 'put' in change && change.merge === 'spring');
-    if (this.hasNewMembers && !usesSpring) return;
-    try {
-      if (usesSpring) await this.connection.unary(checkMergeRules, publishRequest(this.connection, changes), options);
-      else await this.check(changes, options);
-    } catch (error) {
-      if (!(error instanceof QuorateError) || error.reason !== 'UNIMPLEMENTED') throw error;
-      throw new QuorateError(
-        'LEVEL_NOT_KNOWN',
-        'not all members support secrets and layers: upgrade all members first',
-      );
-    }
-    this.hasNewMembers = true;
+    return waitingCall(this.connection, procedures.put, request, options);
   }
 
   /** Publishes any value as JSON. The content type defaults to application/json. */
@@ -286,8 +257,6 @@ export class ConfigClient {
     options?: PublishOptions,
   ): Promise<Omit<Published, 'version'> & { readonly versions: readonly number[] }> {
     const request = publishRequest(this.connection, changes, options);
-    if (changes.some((change) => 'put' in change && needsNewMembers(change)))
-      await this.requireNewMembers(changes, options);
     return waitingCall(this.connection, procedures.publish, request, options);
   }
 
@@ -333,10 +302,7 @@ export class ConfigClient {
     options?: CallOptions,
   ): Promise<NamespaceSettings> {
     const request = { namespace, settings, requestId: this.connection.nextRequestId() };
-    const stored = await this.connection.unary(putNamespace, request, options);
-    // An older member ignores the `merge` setting, so check that it was stored.
-    if (settings?.merge === 'spring' && stored.merge !== 'spring') throw mergeRulesNotKnown();
-    return stored;
+    return this.connection.unary(putNamespace, request, options);
   }
 
   /**

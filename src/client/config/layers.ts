@@ -1,7 +1,6 @@
 /** Layered documents, which merge their own values on top of other documents. */
 
 import type { MergeRules } from '../../base/documents/merge-rules.js';
-import { QuorateError } from '../../base/errors.js';
 import {
   type CheckConfigResponse,
   configService,
@@ -118,17 +117,3 @@ export const getSource = {
 };
 
 export const check = { method: schemaService.check, convert: ({ merged }: CheckConfigResponse) => mergedOf(merged) };
-
-export const checkMergeRules = {
-  method: schemaService.check,
-  convert({ knowsMergeRules }: CheckConfigResponse): void {
-    if (!knowsMergeRules) throw mergeRulesNotKnown();
-  },
-};
-
-export function mergeRulesNotKnown(): QuorateError {
-  return new QuorateError(
-    'LEVEL_NOT_KNOWN',
-    'not all members support the Spring merge rules: upgrade all members first',
-  );
-}

@@ -1,4 +1,3 @@
-import { QuorateError } from '../../base/errors.js';
 import {
   type ListFreezesResponse,
   type PoliciesResponse,
@@ -10,7 +9,6 @@ import { type Freeze, plainFreeze, plainPolicies, type ReleasePolicy } from '../
 import { invalidArgument } from '../checks.js';
 import type { Connection } from '../connection/connection.js';
 import { readMessage } from '../connection/read.js';
-import { reasonOf } from '../errors.js';
 import type { CallOptions, Input, ReadOptions } from '../options.js';
 import { parseDocumentName } from './document.js';
 import { checkedRollout } from './releases.js';
@@ -51,21 +49,7 @@ export class PolicyClient {
       policy: { ...rules, pattern, steps, conditions, tolerate },
       requestId: this.connection.nextRequestId(),
     };
-    const method = { method: releaseService.putPolicy, convert: plainPolicies };
-    const policies = await this.connection.unary(method, request, options);
-    const stored = policies.find((each) => each.pattern === pattern);
-    const hasApproval = (policy: typeof rules = {}) => policy.steps?.some(({ approval }) => approval) ?? false;
-    if ((rules.requireTraffic && !stored?.requireTraffic) || (hasApproval(rules) && !hasApproval(stored)))
-      throw new QuorateError(
-        'LEVEL_NOT_KNOWN',
-        'the policy was stored without its approval steps or traffic rule, which need version 0.5.0: upgrade all members',
-      );
-    if (tolerate?.length && !stored?.tolerate)
-      throw new QuorateError(
-        'LEVEL_NOT_KNOWN',
-        'the policy was stored without "tolerate", which needs feature level 20: upgrade all members',
-      );
-    return policies;
+    return this.connection.unary({ method: releaseService.putPolicy, convert: plainPolicies }, request, options);
   }
 
   /**
@@ -115,17 +99,8 @@ export class PolicyClient {
   /** Lists the freezes of the namespaces that the caller may read. */
   async freezes(options?: ReadOptions): Promise<Freeze[]> {
     const convert = ({ freezes }: ListFreezesResponse) => freezes.map(plainFreeze);
-    try {
-      return await this.connection.unary(
-        { method: releaseService.listFreezes, convert },
-        { read: readMessage(options) },
-        options,
-      );
-    } catch (error) {
-      // A cluster with a member that predates freezes cannot have any.
-      if (reasonOf(error) === 'UNIMPLEMENTED') return [];
-      throw error;
-    }
+    const request = { read: readMessage(options) };
+    return this.connection.unary({ method: releaseService.listFreezes, convert }, request, options);
   }
 
   /**

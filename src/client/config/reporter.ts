@@ -18,7 +18,6 @@ import {
 } from '../../wire/proto/gen/quorate.js';
 import type { Connection } from '../connection/connection.js';
 import type { Endpoint } from '../connection/endpoint.js';
-import { reasonOf } from '../errors.js';
 import type { Feedback } from '../watch/resumable-watch.js';
 import type { ConsumerIdentity } from './consumer.js';
 import type { ProcessExit } from './exit.js';
@@ -158,8 +157,7 @@ export class Reporter implements Feedback {
       (known) => known || this.sendSoon(),
       (error: unknown) => {
         this.connection.ring.log.debug({ error: errorMessage(error) }, 'failed to send a watch report');
-        if (reasonOf(error) === 'UNIMPLEMENTED' && this.endpoint === endpoint) this.onLost();
-        else this.sendSoon();
+        this.sendSoon();
       },
     );
     if (this.tally.calls > 0) this.sendCountsLater();

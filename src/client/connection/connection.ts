@@ -126,7 +126,6 @@ export class Connection {
     this.pacer = opaque(new Pacer(fullTuning.acknowledgeMs));
     const host: RingHost = {
       open: (address, arrange) => open(address, tls, fullTuning, arrange),
-      credentials: () => this.identity.metadata,
       onMembershipChange: () => this.refreshMembers(),
       onExcess: () => rebalances && this.rebalancer.onExcess(),
       onFailover: () => this.failback.start(),
@@ -134,7 +133,7 @@ export class Connection {
       onRebuilt: (configured) => queueMicrotask(() => this.rebalancer.moveTo(configured)),
     };
     this.ring = new Ring(addresses, host, fullTuning, log, random);
-    this.reconnector = opaque(new Reconnector(this.ring, host.credentials, (at) => this.rebalancer.onReconnected(at)));
+    this.reconnector = opaque(new Reconnector(this.ring, (at) => this.rebalancer.onReconnected(at)));
     this.timeoutMs = milliseconds(options.timeoutMs ?? 10_000, 'timeoutMs');
     const cacheDir = options.cacheDir ?? (process.env.QUORATE_CACHE_DIR || undefined);
     this.cacheDir = cacheDir === undefined ? undefined : path.resolve(text(cacheDir, 'cacheDir'));
@@ -143,7 +142,7 @@ export class Connection {
     this.identity = new Identity(
       flag(options.anonymous ?? false, 'anonymous') ? {} : chooseCredentials(options, process.env),
       async (user, password, only) => {
-        // An older member at a learned address shows its cluster only to a client that already has a session.
+        // A member at a learned address gets no password while it cannot show its cluster, but may be asked for its status.
         const at = only && this.ring.isConfigured(only) ? only : undefined;
         return (await this.login(user, password, noOptions, at)).session;
       },

@@ -24,10 +24,6 @@ export class KnownCluster {
     return this.reports.size === 0;
   }
 
-  has(address: string): boolean {
-    return this.reports.has(address);
-  }
-
   /**
    * Records the response of a configured endpoint, which may lead to a rebuilt cluster at any time. A member without data or
    * without a quorum does not prove that the previous cluster is gone.

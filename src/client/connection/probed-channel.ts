@@ -116,8 +116,8 @@ export class ProbedChannel {
   };
 
   /**
-   * grpc-js would fail every later call on this connection. A member retires it in time, but a proxy or an older member may
-   * not. Returns the status with which the call is retried.
+   * grpc-js would fail every later call on this connection. A member retires it in time, but a proxy may not.
+   * Returns the status with which the call is retried.
    */
   private onOutOfStreamIds(client: Client, ended: StatusObject): CallStatus {
     if (!this.isClosed && client === this.redialer.client) this.redialer.replace();

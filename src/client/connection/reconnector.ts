@@ -6,7 +6,7 @@
 
 import type { Endpoint } from './endpoint.js';
 import { identify } from './identify.js';
-import type { Ring, RingHost } from './ring.js';
+import type { Ring } from './ring.js';
 import type { Cancellable, Transport } from './transport.js';
 
 export class Reconnector {
@@ -16,23 +16,21 @@ export class Reconnector {
 
   constructor(
     private readonly ring: Ring,
-    private readonly credentials: RingHost['credentials'],
     private readonly onReconnected: (endpoint: Endpoint) => void,
   ) {}
 
   /** Call this whenever a watch shows that its member has been cut off for longer than an election takes. */
   onCutOff(endpoint: Endpoint): void {
-    const { ring, credentials } = this;
+    const { ring } = this;
     ring.recheckForeign();
     const now = performance.now();
     const isDue = now - (this.triedAt.get(endpoint) ?? Number.NEGATIVE_INFINITY) >= ring.tuning.deniedMs;
     if (!isDue || !ring.mayBeShared(endpoint) || this.candidates.has(endpoint)) return;
     this.triedAt.set(endpoint, now);
     const candidate = endpoint.open();
-    const options = { credentials, deadline: Date.now() + ring.tuning.hedgeAfterMs };
+    const options = { deadline: Date.now() + ring.tuning.hedgeAfterMs };
     const probe = identify(candidate, options, (_failure, header) => {
       if (!this.candidates.delete(endpoint)) return;
-      // Members before 0.5.0 report no age, so another member is the best that a probe can find.
       const isBetter =
         header && !header.staleMs && (!header.memberId || header.memberId !== endpoint.lastHeader?.memberId);
       if (!isBetter) {

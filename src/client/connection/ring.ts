@@ -3,7 +3,6 @@
 import { lineageOf } from '../../base/lineage.js';
 import type { Log } from '../../base/log.js';
 import type { Random } from '../../base/random.js';
-import type { SentMetadata } from '../../net/grpc/call-headers.js';
 import type { ResponseHeader } from '../../wire/proto/gen/quorate.js';
 import type { CacheOrigin } from '../cache-label.js';
 import type { Tuning } from '../options.js';
@@ -22,8 +21,6 @@ export interface RpcResponse {
 
 export interface RingHost {
   open(address: string, arrange?: Arrange): Transport;
-  /** The client's current credentials. */
-  credentials(): SentMetadata;
   /** Called when a response shows that the membership has changed. */
   onMembershipChange(): void;
   /** Called when a response shows that its member has more than its share of the clients. */
@@ -229,7 +226,6 @@ export class Ring {
     const open = () =>
       new VerifiedTransport(this.host.open(address), {
         cluster: this.cluster,
-        credentials: () => this.host.credentials(),
         onVerdict: (verdict, shown) => this.onVerdict(endpoint, verdict, shown),
       });
     const endpoint = new Endpoint(address, 0, open);

@@ -15,7 +15,6 @@ import type { Cancellable, DuplexStream, ResponseStream, Transport, UnaryCall } 
 
 export interface Verifier {
   readonly cluster: KnownCluster;
-  credentials(): SentMetadata;
   onVerdict(verdict: Verdict, shown: string): void;
 }
 
@@ -143,8 +142,7 @@ export class VerifiedTransport implements Transport {
     const finish: Waiter = (failure, isUnknown) => {
       for (const waiter of waiters) waiter(failure, isUnknown);
     };
-    const options = { credentials: () => verifier.credentials(), deadline: Number.POSITIVE_INFINITY, isPinned };
-    const call = identify(inner, options, (failure, header) => {
+    const call = identify(inner, { deadline: Number.POSITIVE_INFINITY, isPinned }, (failure, header) => {
       if (this.probes.get(isPinned)?.waiters !== waiters) return;
       this.probes.delete(isPinned);
       if (failure) {

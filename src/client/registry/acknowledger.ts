@@ -4,7 +4,6 @@ import { errorMessage } from '../../base/thrown.js';
 import { type AcknowledgeResponse, registryService } from '../../wire/proto/gen/quorate.js';
 import type { Connection } from '../connection/connection.js';
 import type { Endpoint } from '../connection/endpoint.js';
-import { reasonOf } from '../errors.js';
 import type { Feedback } from '../watch/resumable-watch.js';
 
 const procedure = {
@@ -84,10 +83,8 @@ export class Acknowledger implements Feedback {
     this.connection.unary(procedure, request, {}, endpoint).then(
       (known) => this.onResponse(call, known ? appliedRevision : this.acknowledgedRevision),
       (error: unknown) => {
-        // Older members do not implement Acknowledge and drain without waiting.
-        const acknowledged = reasonOf(error) === 'UNIMPLEMENTED' ? Number.POSITIVE_INFINITY : this.acknowledgedRevision;
         this.connection.ring.log.debug({ error: errorMessage(error) }, 'failed to send a watch acknowledgment');
-        this.onResponse(call, acknowledged);
+        this.onResponse(call, this.acknowledgedRevision);
       },
     );
   };

@@ -68,8 +68,8 @@ export interface TcpHealthCheck extends HealthCheckPace {
   readonly kind: 'tcp';
 }
 
-// The options are in separate types for compatibility with 0.2.0. Responses omit unset options, and a check in a
-// response must remain assignable to `Required<HealthCheck>`.
+// The options are in separate types, because responses omit unset options, and a check in a response must
+// remain assignable to `Required<HealthCheck>`.
 
 /** A gRPC check with TLS options. */
 export interface GrpcHealthCheckWithOptions extends GrpcHealthCheck, TlsOptions {}

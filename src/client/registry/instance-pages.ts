@@ -8,8 +8,6 @@ export interface InstancePage {
   readonly instances: readonly Instance[];
   /** The token for the next page, or undefined on the last page. */
   readonly next: string | undefined;
-  /** False if the member does not support pagination and returned all instances. */
-  readonly paged: boolean;
 }
 
 export interface PageRequest {
@@ -20,8 +18,8 @@ export interface PageRequest {
 /** How often a listing may restart because its revision was compacted. */
 const maxRestarts = 3;
 
-export function instancePageOf({ instances, nextPageToken, paged }: ListInstancesResponse): InstancePage {
-  return { instances: instances.map(instanceOf), next: nextPageToken || undefined, paged };
+export function instancePageOf({ instances, nextPageToken }: ListInstancesResponse): InstancePage {
+  return { instances: instances.map(instanceOf), next: nextPageToken || undefined };
 }
 
 /**
@@ -42,8 +40,6 @@ async function readPages(fetchPage: (request: PageRequest) => Promise<InstancePa
   const all: Instance[] = [];
   for (let pageToken: string | undefined = ''; pageToken !== undefined; ) {
     const page: InstancePage = await fetchPage({ pageSize: limits.pageItems, pageToken });
-    // During a rolling upgrade, the next page may come from a member that does not support pagination.
-    if (!page.paged) return [...page.instances];
     all.push(...page.instances);
     pageToken = page.next;
   }

@@ -180,12 +180,11 @@ export interface ServiceSummary {
   readonly instances: number;
   /** The number of instances with status UP. */
   readonly up: number;
-  /** The number of instances that are UP, and PASSING or SUSPECT. Older members do not report it. */
+  /** The number of instances that are UP, and PASSING or SUSPECT. */
   readonly usable?: number | undefined;
 }
 
 const statusNames: readonly InstanceStatus[] = ['UP', 'UP', 'DRAINING', 'DOWN', 'STARTING'];
-/** Servers that do not support health checks send 0, which counts as PASSING. */
 const healthNames: readonly Health[] = ['PASSING', 'PASSING', 'FAILING', 'SUSPECT', 'UNCHECKED'];
 
 /** Converts a protobuf enum value to a status. */

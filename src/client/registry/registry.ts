@@ -107,7 +107,7 @@ export interface StatusSet {
   readonly revision: number;
   /**
    * The effective status, which differs from the requested one if the owner or an operator has set a worse one. Absent
-   * if the instance is not registered or the member is too old to report it.
+   * if the instance is not registered.
    */
   readonly status?: InstanceStatus;
 }

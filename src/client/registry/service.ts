@@ -68,7 +68,7 @@ export interface ServiceInfo {
   readonly policy: string;
   /** The default health checks for instances that define none. */
   readonly checks: readonly ResolvedHealthCheck[];
-  /** The traffic split, retry policy and hash header. Absent if the member is too old to support them. */
+  /** The traffic split, retry policy and hash header. */
   readonly routing?: ResolvedRouting;
   /** The minimum duration of a drain, if one is set. */
   readonly minDrainMs?: number;

@@ -42,9 +42,7 @@ export class SharedStream implements WatchSink<RegistryEvent> {
     const sums = predecessors.map(({ sum }) => sum);
     this.sum = sums.length > 0 ? InstanceChecksum.of(sums, new Set(services)) : new InstanceChecksum();
     const skip = watches.filter(({ onSettings }) => !onSettings).map(({ service }) => service);
-    // A shared stream always asks for settings, if only to skip them all. That makes 0.3.0 reject it, which would
-    // otherwise hold back the first instance of a service during a mass start.
-    const settings = this.isShared || skip.length === 0 ? { skip, onSettings: this.onSettings } : undefined;
+    const settings = skip.length < services.length ? { skip, onSettings: this.onSettings } : undefined;
     const options = { settings, sum: this.sum, isContinued: this.isShared };
     const selection = { namespace, services, allowStale: true };
     this.follower = registryFollower(owner.connection, selection, owner.nextSubscriber(), options);

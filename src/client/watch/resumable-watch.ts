@@ -17,7 +17,6 @@ import type { Cancellable, ResponseStream } from '../connection/transport.js';
 import { type Failure, failureOf, isDenied } from '../errors.js';
 import { warn } from '../warnings.js';
 import type { ProgressEvent, SnapshotEvent } from './events.js';
-import { staleMsOf } from './stalls.js';
 
 export interface ChangesEvent {
   readonly kind: 'changes';
@@ -497,7 +496,7 @@ export class ResumableWatch<Req extends object, Res extends WatchResponse, Item,
     this.starting = undefined;
     this.hasDelivered = true;
     this.isRejected = false;
-    if (staleMsOf(aged) > 0) this.noteOutage(new QuorateError('NO_QUORUM', `${this.endpoint.address} has no quorum`));
+    if (this.staleMs > 0) this.noteOutage(new QuorateError('NO_QUORUM', `${this.endpoint.address} has no quorum`));
     else if (this.outage) {
       this.outage = undefined;
       this.connection.stalls.onRecovered(this);

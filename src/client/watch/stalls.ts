@@ -4,19 +4,11 @@ import type { Log } from '../../base/log.js';
 import type { Connection } from '../connection/connection.js';
 import type { Cancellable } from '../connection/transport.js';
 import { isUnavailable } from '../errors.js';
-import { defaultTuning } from '../options.js';
 import { warn } from '../warnings.js';
 
-interface Aged {
-  readonly kind: string;
-  readonly staleMs?: number;
-  readonly leaderContactAgeMs?: number;
-}
-
 /** Returns the age of the state that an event shows, or 0 if its member has a quorum. */
-export function staleMsOf({ staleMs, leaderContactAgeMs = 0 }: Aged, quietMs = defaultTuning.watchQuietMs): number {
-  // Members before 0.5.0 report only the time since they heard from the leader.
-  return staleMs ?? (leaderContactAgeMs > quietMs ? leaderContactAgeMs : 0);
+export function staleMsOf({ staleMs = 0 }: { readonly kind: string; readonly staleMs?: number }): number {
+  return staleMs;
 }
 
 /** Reports a view or binding that an error has closed. A program that has closed the client knows that already. */

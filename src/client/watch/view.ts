@@ -10,7 +10,7 @@ import { defaultTuning } from '../options.js';
 import { type ReadyOptions, throwIfAborted, Waiters } from '../waiters.js';
 import type { SnapshotEvent } from './events.js';
 import type { ChangesEvent, WatchEvent, WatchSource } from './resumable-watch.js';
-import { staleMsOf, warnAboutStop } from './stalls.js';
+import { warnAboutStop } from './stalls.js';
 
 /** A view applies each event at once, so it never pauses its source. */
 export type ViewSource<Event> = Omit<WatchSource<Event>, 'pause' | 'resume'>;
@@ -167,7 +167,7 @@ export class LiveView<Item extends { readonly revision: number }, Changes extend
   private onEvent(event: WatchEvent<Item, Changes>): void {
     const now = performance.now();
     if (this.staleMs > 0 && !(isSnapshot(event) && event.isUnrelated)) this.lastOutageAt = now;
-    const staleMs = staleMsOf(event, this.quietMs);
+    const { staleMs = 0 } = event;
     this.isMarkedStale = staleMs > 0;
     this.confirmedAt = this.latestRevision > 0 ? Math.max(this.confirmedAt, now - staleMs) : now - staleMs;
     if (staleMs === 0) this.failure = undefined;

@@ -37,11 +37,6 @@ export class ApiError extends Error {
     return this.status === 0 || this.status === 429 || this.status >= 500;
   }
 
-  /** True if the cluster's feature level is too low for the request, as during a rolling upgrade. */
-  get isUnsupported(): boolean {
-    return this.reason === ('LEVEL_NOT_KNOWN' satisfies Reason);
-  }
-
   /** True if the write may have been applied despite this error. */
   get outcomeUnknown(): boolean {
     if (this.reason === undefined) return this.isTransient;

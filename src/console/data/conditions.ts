@@ -1,7 +1,7 @@
 /** The cluster's conditions, as the member finds them. No event reports them, so they are polled. */
 import type { ClusterCondition } from '../../base/conditions/condition.js';
 import type { ServiceName, ServiceSummary } from '../../wire/http/services.js';
-import { ApiError, api } from './api.js';
+import { api } from './api.js';
 import { changesNamespace } from './in-progress.js';
 import { now } from './live.js';
 import { Store, useStore } from './store.js';
@@ -32,14 +32,7 @@ export function followConditions(): () => void {
 }
 
 async function read(): Promise<readonly ClusterCondition[]> {
-  try {
-    return (await api('GET /conditions', {})).conditions;
-  } catch (thrown) {
-    // During an upgrade, a load balancer may pass the request to an older member.
-    const { data } = conditions.value;
-    if (data && ApiError.of(thrown).isUnsupported) return data;
-    throw thrown;
-  }
+  return (await api('GET /conditions', {})).conditions;
 }
 
 /** Returns the freezes in effect. It checks the time, so that one that has expired goes before the next poll. */

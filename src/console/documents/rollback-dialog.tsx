@@ -1,8 +1,7 @@
 import { useState } from 'preact/hooks';
 import type { Subscribers } from '../../wire/http/subscribers.js';
-import type { UndoPlan } from '../../wire/http/undo.js';
 import { PlanDialog, useUndoOverride, WholeChange } from '../changes/plan-dialog.js';
-import { ApiError, api } from '../data/api.js';
+import { api } from '../data/api.js';
 import { useLive } from '../data/use-live.js';
 import { navigateIfStillOn } from './dialogs.js';
 import { documentHref } from './names.js';
@@ -22,16 +21,9 @@ export function VersionRollbackDialog({ newest, to, subscribers, onClose }: Prop
   const [whole, setWhole] = useState(true);
   const override = useUndoOverride();
   const { namespace, key } = newest;
-  const target = { namespace, key, toVersion: to.version, ifVersion: conditionOf(newest) };
-  const request = { ...target, whole, override: override.reason };
-  const preview = useLive(
-    () =>
-      api('POST /undo/{namespace}', { ...request, dryRun: true }).catch((thrown) => {
-        if (ApiError.of(thrown).isUnsupported) return plainRollback(newest, to);
-        throw thrown;
-      }),
-    [whole, !override.reason],
-  );
+  const ifVersion = conditionOf(newest);
+  const request = { namespace, key, toVersion: to.version, ifVersion, whole, override: override.reason };
+  const preview = useLive(() => api('POST /undo/{namespace}', { ...request, dryRun: true }), [whole, !override.reason]);
   return (
     <PlanDialog
       title={`Roll back to version ${to.version}?`}
@@ -39,9 +31,7 @@ export function VersionRollbackDialog({ newest, to, subscribers, onClose }: Prop
       preview={preview}
       override={override}
       apply={async ({ comment = `roll back to version ${to.version}`, ...confirmation }, { force, partial }) => {
-        const { ifPlan, author, requestId } = confirmation;
-        if (ifPlan) await api('POST /undo/{namespace}', { ...request, ...confirmation, comment, force, partial });
-        else await api('POST /rollback/{namespace}/{key...}', { ...target, comment, author, requestId });
+        await api('POST /undo/{namespace}', { ...request, ...confirmation, comment, force, partial });
         navigateIfStillOn(newest, documentHref(newest, { view: 'history' }));
       }}
       onClose={onClose}
@@ -53,11 +43,4 @@ export function VersionRollbackDialog({ newest, to, subscribers, onClose }: Prop
       <WholeChange of={preview.data} checked={whole} onChange={setWhole} />
     </PlanDialog>
   );
-}
-
-/** Stands in for the plan while the cluster's feature level has no planner. It has no token. */
-function plainRollback({ namespace, key, version, deleted }: Version, { version: toVersion }: Version): UndoPlan {
-  const step = { kind: 'document', namespace, name: key, action: 'restore', warnings: [] } as const;
-  const steps = [{ ...step, fromVersion: deleted ? 0 : version, toVersion, summary: `restore version ${toVersion}` }];
-  return { revision: 0, applied: false, steps, warnings: [], revisions: 1, token: '' };
 }

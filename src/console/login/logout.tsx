@@ -26,8 +26,8 @@ export function LogoutWarning() {
   const dismiss = <Button onClick={() => logoutProblem.set(undefined)}>Dismiss</Button>;
   return problem === 'pending' ? (
     <Notice tone="warn" title="You are logged out of this browser only" actions={dismiss}>
-      The cluster has no quorum or is not fully upgraded, so a copy of the session may still work. This member keeps
-      trying to end it, unless it restarts. If you have a password, changing it ends all your sessions.
+      The cluster has no quorum, so a copy of the session may still work. This member keeps trying to end it, unless it
+      restarts. If you have a password, changing it ends all your sessions.
     </Notice>
   ) : (
     <Notice tone="bad" title="You may still be logged in" reason={problem.reason} actions={dismiss}>

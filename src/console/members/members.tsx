@@ -86,10 +86,7 @@ function Notices({ cluster }: { cluster: Cluster }) {
         </Notice>
       ))}
       {cluster.members.some(({ state }) => state === 'unknown') && (
-        <Notice>
-          Some members have not reported their metrics. Either they are too busy, or not all members run this version
-          and <code>quorate cluster upgrade</code> has yet to raise the feature level.
-        </Notice>
+        <Notice>Some members have not reported their metrics. They may be too busy.</Notice>
       )}
     </>
   );

@@ -4,7 +4,7 @@ import { byline } from '../../base/documents/provenance.js';
 import type { ChangeEntry } from '../../wire/http/change-log.js';
 import type { Change } from '../../wire/http/overview.js';
 import { ChangeList } from '../changes/entry.js';
-import { ApiError, api } from '../data/api.js';
+import { api } from '../data/api.js';
 import { type Live, useLive } from '../data/use-live.js';
 import { documentHref } from '../documents/names.js';
 import { href } from '../frame/router.js';
@@ -29,7 +29,7 @@ interface Row {
 
 interface Recent {
   readonly entries: readonly ChangeEntry[];
-  /** The latest change of each name. It stands in for the timeline, which starts only with its feature level. */
+  /** The latest change of each name. It stands in for the timeline while that is empty. */
   readonly latest: readonly Row[];
 }
 
@@ -42,13 +42,8 @@ export function hasChanges({ data }: Live<Recent>): boolean {
 }
 
 async function readChanges(): Promise<Recent> {
-  try {
-    const changes = await readEntries();
-    if (changes.length > 0) return { entries: changes, latest: [] };
-  } catch (thrown) {
-    if (!ApiError.of(thrown).isUnsupported) throw thrown;
-  }
-  return readLatest();
+  const entries = await readEntries();
+  return entries.length > 0 ? { entries, latest: [] } : readLatest();
 }
 
 /** Leaves out the outages if they would crowd out the change that preceded them. */

@@ -147,7 +147,7 @@ function Evidence({ of, isOver }: { of: Incident; isOver: boolean }) {
   return (
     <div class="incident-body">
       <div class="incident-plot">
-        {!error?.isUnsupported && <ReadFailure what="the service's history" of={trend} />}
+        <ReadFailure what="the service's history" of={trend} />
         {!data && !error && <Loading what="the service's history" />}
         {data && (
           <TrendPlot

@@ -91,9 +91,7 @@ export function Overview() {
   const affected = new Set(groups.flat().map(nameOf));
   const total = needs.length;
   const attention = `${total === 0 ? 'Nothing needs' : count(total, 'issue needs', 'issues need')} attention`;
-  const isKnown =
-    registry.data &&
-    (total > 0 || (polled.data && (degradations.error ? degradations.error.isUnsupported : degradations.data)));
+  const isKnown = registry.data && (total > 0 || (polled.data && !degradations.error && degradations.data));
   return (
     <Undoable>
       <Head title="Overview" heading={cluster.hasQuorum && isKnown ? attention : clusterHeading(cluster)}>
@@ -102,9 +100,7 @@ export function Overview() {
       {!registry.data && <ReadFailure what="the services" of={registry} />}
       {!polled.data && <ReadFailure what="the cluster's conditions" of={polled} />}
       <PlannedNotices />
-      {!degradations.data && !degradations.error?.isUnsupported && (
-        <ReadFailure what="the incidents" of={degradations} />
-      )}
+      {!degradations.data && <ReadFailure what="the incidents" of={degradations} />}
       {described.length > 0 && <Issues needs={described} />}
       <Incidents groups={groups} isRanked={Boolean(degradations.data)} />
       <div class="columns">

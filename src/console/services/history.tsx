@@ -34,7 +34,6 @@ interface Props {
 /** A service's usable instances over time, and its changes. Each change is listed once, the possible causes first. */
 export function ServiceHistory({ service, trend, degradation }: Props) {
   const { data, error } = trend;
-  if (error?.isUnsupported) return null;
   const all = (
     <a class="more" href={href(['changes'], { service: nameOf(service) })}>
       All changes of this service

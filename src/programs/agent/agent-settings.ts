@@ -37,8 +37,8 @@ const equivalents = new Map(
 );
 
 /**
- * Adds a file's top-level keys, other than its definitions, to `settings`. An unusable DNS setting is no error, because
- * earlier versions started with it.
+ * Adds a file's top-level keys, other than its definitions, to `settings`. An unusable DNS setting is no error, so that
+ * existing files keep working.
  */
 export function readSettings(file: JsonObject, settings: AgentSettings, ignore: Ignore): void {
   for (const [key, value] of Object.entries(file)) {

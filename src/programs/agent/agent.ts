@@ -54,10 +54,7 @@ export async function runAgent(options: AgentOptions, log: Log): Promise<void> {
   const { host, cluster, http, dns } = options;
   const cache = new ResponseCache(cacheFileOf(options), log);
   const credentials = new AgentCredentials(cluster, log);
-  const members = new Members(cluster.endpoints, cluster.tls, (lineage) => cache.setCluster(lineage), {
-    log,
-    credentials: () => credentials.headers(),
-  });
+  const members = new Members(cluster.endpoints, cluster.tls, (lineage) => cache.setCluster(lineage), log);
   let isReady = false;
   const onJoined = async ({ all }: Definitions): Promise<void> => {
     void apiServices.reconcile(true);

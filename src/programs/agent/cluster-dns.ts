@@ -82,10 +82,6 @@ export class ClusterDns {
           // Joining again needs a quorum, so the query does not wait for it.
           void session.sync();
           hasKey = false;
-        } else if (reply.status === 403 && !hasKey && session.hasJoined) {
-          // Members before 0.5.0 accept only the key.
-          await session.sync();
-          hasKey = true;
         } else members.avoidReader(reply.member);
       }
       return undefined;

@@ -1,6 +1,5 @@
 /** Joins the cluster as this host and keeps its lease. Heartbeats also carry check results and fetch the checks. */
 import { randomBytes } from 'node:crypto';
-import { since } from '../../base/levels.js';
 import { limits } from '../../base/limits.js';
 import type { Log } from '../../base/log.js';
 import { ThrottledLog } from '../../base/throttled-log.js';
@@ -8,7 +7,7 @@ import { errorMessage } from '../../base/thrown.js';
 import { readCheck } from '../../core/model/agent-record-reader.js';
 import { StoredFields } from '../../core/model/stored-fields.js';
 import { CommandError, CommandExit } from '../../terminal/exit-codes.js';
-import { agentHeaders, agentPaths, invalidNodeAddress, unknownAgentReason } from '../../wire/agent.js';
+import { agentHeaders, agentPaths, unknownAgentReason } from '../../wire/agent.js';
 import type { AgentCredentials } from './credentials.js';
 import type { Definitions } from './definition-files.js';
 import { LocalChecks } from './local-checks.js';
@@ -26,8 +25,6 @@ const requestMs = 2_500;
 const retryMs = 250;
 /** The longest pause between attempts, once every member has failed. */
 const maxRetryMs = 2_000;
-/** A new cluster takes a few seconds to raise its feature level. */
-const levelWaitMs = 10_000;
 /** This many results fit in one request even if every byte of their output must be escaped. */
 const resultsPerHeartbeat = 16;
 
@@ -35,13 +32,12 @@ export class HostSession {
   private readonly key = randomBytes(32).toString('base64url');
   /** The headers that identify this host on a forwarded request. */
   readonly headers: Readonly<Record<string, string>>;
-  /** False until the first join. Before that, the cluster may not even support agents. */
+  /** False until the first join. */
   hasJoined = false;
   private mustJoin = true;
   private isStopped = false;
   private readonly checks: LocalChecks;
   private readonly throttledLog: ThrottledLog;
-  private readonly startedAt = performance.now();
   private checksHash = '';
   private intervalMs = limits.agentLeaseMs / heartbeatsPerLease;
   private failures = 0;
@@ -107,7 +103,7 @@ export class HostSession {
       const member = this.members.current;
       try {
         const reply = await this.put(agentPaths.leave, { KeepLease: keepsLease }, timeoutMs);
-        if (reply.status !== 200) throw this.rejection(reply, since.agentLeave);
+        if (reply.status !== 200) throw this.rejection(reply);
         const services = StoredFields.parse(reply.body).texts('undrained') ?? [];
         if (services.length > 0) this.log.warn({ services }, 'consumers may still send requests to this host');
         if (!keepsLease) this.log.info({}, 'left the cluster');
@@ -202,21 +198,14 @@ export class HostSession {
   }
 
   /** A rejection that retrying cannot fix is fatal at startup. A running agent keeps serving and retrying. */
-  private rejection({ member, status, reason, body }: Reply, level: number = since.agents): Error {
+  private rejection({ member, status, body }: Reply): Error {
     const text = body.toString().trim().slice(0, 500);
-    const isTooOld = reason === 'LEVEL_NOT_KNOWN' || (status === 404 && text.startsWith('Invalid URL path'));
-    // During an update, another member may accept it.
-    const lacksIpv6 = text === invalidNodeAddress && this.host.address.includes(':');
     let cause = text;
-    if (isTooOld) cause = `agents need feature level ${level}: update all members, then run "quorate cluster upgrade"`;
-    else if (lacksIpv6)
-      cause = `the IPv6 address ${this.host.address} needs members of 0.11.0 or later: update them, or use --address`;
-    else if (text === 'ACL not found') cause = "the agent's credentials are invalid or have expired";
+    if (text === 'ACL not found') cause = "the agent's credentials are invalid or have expired";
     else if (text === 'Permission denied')
       cause = `the agent needs a token, user or client certificate with the grant "node write ${this.host.node}"`;
     else if (status === 409) cause = `${text}: choose another name with --node, or wait until its lease has expired`;
-    const isFinal =
-      isTooOld || lacksIpv6 ? performance.now() - this.startedAt > levelWaitMs : status < 500 && status !== 429;
+    const isFinal = status < 500 && status !== 429;
     if (this.hasJoined || !isFinal) return new MemberError(member, cause, true);
     return new CommandError(
       `cannot join through ${addressOf(member)}: ${cause}`,

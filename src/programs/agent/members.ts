@@ -13,6 +13,7 @@ import { isIP, type LookupFunction } from 'node:net';
 import { text as readText } from 'node:stream/consumers';
 import { finished } from 'node:stream/promises';
 import { lineageHeader } from '../../base/lineage.js';
+import type { Log } from '../../base/log.js';
 import { parseAddress } from '../../base/settings/address.js';
 import { errorMessage } from '../../base/thrown.js';
 import { Failback } from '../../client/connection/failback.js';
@@ -21,7 +22,7 @@ import { NameAddresses } from '../../client/connection/name-addresses.js';
 import type { TlsOptions } from '../../client/connection/tls.js';
 import { lookupWithFallback } from '../../terminal/connect/lookup.js';
 import { agentHeaders, agentPaths } from '../../wire/agent.js';
-import { LearnedAddresses, type LearnedOptions } from './learned-addresses.js';
+import { LearnedAddresses } from './learned-addresses.js';
 import { Spares } from './spares.js';
 import { TlsPool } from './tls-pool.js';
 
@@ -118,9 +119,9 @@ export class Members {
     private readonly tls: TlsOptions | undefined,
     /** Called with the cluster's lineage, before the response that names it is returned. */
     private readonly onLineage?: (lineage: string) => void,
-    learnedOptions: LearnedOptions = {},
+    log?: Log,
   ) {
-    this.learned = new LearnedAddresses(tls, learnedOptions);
+    this.learned = new LearnedAddresses(log);
     this.endpoints = [...new Set(endpoints)];
     this.addresses = [...this.endpoints];
     for (const address of this.addresses)
@@ -162,7 +163,6 @@ export class Members {
   /** Adds the cluster's current members to the configured endpoints, so that the agent survives their replacement. */
   learn(addresses: readonly string[]): void {
     this.addresses = [...new Set([...this.endpoints, ...addresses.filter((address) => parseAddress(address))])];
-    if (this.addresses.some((address) => !this.endpoints.includes(address))) void this.learned.identifyCluster();
     this.responsive = this.responsive.filter((address) => this.addresses.includes(address));
     for (const address of this.lookups.keys()) if (!this.addresses.includes(address)) this.lookups.delete(address);
   }
@@ -236,11 +236,8 @@ export class Members {
     this.failures = 0;
     this.noteResponsive(member);
     const lineage = lineageIn(response);
-    const isJoin = request.path.startsWith(`/v1/${agentPaths.join}`);
     if (!isConfigured) this.learned.onSocket(member, response.socket);
     else if (lineage) this.learned.onConfigured(addressOf(member), lineage, !isHeartbeat);
-    else if ((isHeartbeat || isJoin) && response.statusCode === 200)
-      this.learned.onMissingLineage(addressOf(member), isJoin);
     if (lineage) this.onLineage?.(lineage);
     if (!unavailable.has(reasonIn(response))) return response;
     response.resume();
@@ -260,7 +257,7 @@ export class Members {
     });
     const { socket } = response;
     await finished(response.resume()).catch(() => {});
-    const verdict = await this.learned.judge(member, socket, lineageIn(response));
+    const verdict = this.learned.judge(member, socket, lineageIn(response));
     if (verdict === 'same') return this.noteResponsive(member);
     this.onUnreachable(member);
     throw new MemberError(

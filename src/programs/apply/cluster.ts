@@ -1,7 +1,6 @@
 /** The cluster as one caller sees it, including `DirectoryService`, which the client library does not offer. */
 import { QuorateError } from '../../base/errors.js';
 import type { Procedure } from '../../client/connection/client-call.js';
-import { reasonOf } from '../../client/errors.js';
 import type { Caller, QuorateClient } from '../../client/index.js';
 import type { RequiredPermission } from '../../core/model/grant.js';
 import { grantText } from '../../core/model/grant-text.js';
@@ -96,13 +95,8 @@ export class Cluster {
     await this.call(directoryService.dryRun, request);
   }
 
-  /** Older members try no checks, and their `putService` does not either. */
   async tryChecks(settings: wire.ServiceSettingsIn): Promise<void> {
-    await this.session.connection
-      .unary({ method: registryService.tryChecks, convert: () => {} }, { settings })
-      .catch((error: unknown) => {
-        if (reasonOf(error) !== 'UNIMPLEMENTED') throw error;
-      });
+    await this.session.connection.unary({ method: registryService.tryChecks, convert: () => {} }, { settings });
   }
 
   /** Returns the readers that a release would reach unwatched. */
@@ -117,16 +111,11 @@ export class Cluster {
   }
 
   /** Every method is idempotent, so the connection may retry it like a read. */
-  private async call<Req extends object, Res extends wire.UpdateDirectoryResponse>(
+  private call<Req extends object, Res extends wire.UpdateDirectoryResponse>(
     method: Procedure<Req, Res, Res>['method'],
     request: Req,
     { writes }: { readonly writes?: true } = {},
   ): Promise<Res> {
-    try {
-      return await this.session.connection.unary({ method, writes, convert: (response: Res) => response }, request);
-    } catch (error) {
-      if (reasonOf(error) !== 'UNIMPLEMENTED') throw error;
-      throw new QuorateError('LEVEL_NOT_KNOWN', 'this command needs version 0.4.0: upgrade all members');
-    }
+    return this.session.connection.unary({ method, writes, convert: (response: Res) => response }, request);
   }
 }

@@ -33,13 +33,10 @@ export class UsersImport {
     try {
       await this.copy();
     } catch (error) {
-      if (error instanceof QuorateError && ['LEVEL_NOT_KNOWN', 'UNIMPLEMENTED'].includes(error.reason))
-        this.note('skipped: users and roles; upgrade all members and run "quorate cluster upgrade" to import them');
-      else if (exitCodeOf(error) === CommandExit.DENIED)
-        this.note(
-          'skipped: users and roles; importing them requires the role root in etcd and the "admin" permission in the cluster',
-        );
-      else throw error;
+      if (exitCodeOf(error) !== CommandExit.DENIED) throw error;
+      this.note(
+        'skipped: users and roles; importing them requires the role root in etcd and the "admin" permission in the cluster',
+      );
     }
     return this.done;
   }

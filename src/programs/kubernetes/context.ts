@@ -40,8 +40,6 @@ export interface NamespaceContext extends SyncContext {
   readonly namespace: string;
   /** Returns true while this replica may write. */
   readonly isActive: () => boolean;
-  /** Returns true if ConfigMaps and Secrets can take part in the bake step of releases. */
-  readonly canBake: () => boolean;
 }
 
 /** Call this before each write. A replica that was paused may have been replaced without knowing it yet. */

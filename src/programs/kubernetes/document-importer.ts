@@ -67,7 +67,7 @@ export class DocumentImporter {
     if (!this.objects.isCurrent) return;
     const object = this.objects.get(name);
     let current = this.imports.get(name);
-    if (current && (!current.isFor(object) || current.hasEnded || current.bakes !== this.context.canBake())) {
+    if (current && (!current.isFor(object) || current.hasEnded)) {
       current.close();
       this.imports.delete(name);
       current = undefined;
@@ -87,7 +87,6 @@ export class DocumentImporter {
 class DocumentImport {
   /** True if the import is due to be started again. */
   hasEnded = false;
-  readonly bakes: boolean;
   private readonly sync: Sync;
   private readonly writes = new Serial();
   private written: Data | undefined;
@@ -111,14 +110,13 @@ class DocumentImport {
     this.scope = { namespace, prefix };
     this.importedKeys = new Set(appliedKeysOf(object));
     const fields = { namespace: context.kubernetesNamespace, kind: resource.kind, name: object.metadata.name };
-    this.bakes = context.canBake();
     const name = `${resource.kind}:${context.origin.name}/${fields.namespace}/${fields.name}`.slice(
       0,
       limits.labelLength,
     );
     this.sync = new Sync(connection, {
       scope: this.scope,
-      consumer: new ConsumerIdentity(this.bakes && { name, labels: { [bakeOnlyLabel]: namespace } }, {}),
+      consumer: new ConsumerIdentity({ name, labels: { [bakeOnlyLabel]: namespace } }, {}),
       select: (documents) => this.select(documents),
       validate: (documents) => dataOf(documents, prefix, resource.kind),
       reload: (documents) => this.writes.run(() => this.write(dataOf(documents, prefix, resource.kind))),

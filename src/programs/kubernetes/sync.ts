@@ -8,7 +8,6 @@ import { openConnection } from '../../terminal/connect/connect.js';
 import { Election } from '../reconcile/election.js';
 import { childOf, isOutage, runReplica, untilAvailable } from '../reconcile/replica.js';
 import { type ApiServer, KubernetesApi, KubernetesError } from './api.js';
-import { followBakeSupport } from './bake-support.js';
 import { defaultTiming, type NamespaceContext, type SyncContext, type Timing } from './context.js';
 import { DocumentImporter } from './document-importer.js';
 import { clusterIdOf } from './listing.js';
@@ -56,9 +55,8 @@ export async function runSync(options: SyncOptions, log: Log, interrupted: Abort
       const { registry, config } = client;
       const context = { ...scope, api, connection, registry, config, origin, timing, metrics };
       const registration = await untilAvailable('local', () => Election.register(context, listen?.port ?? 0), scope);
-      const canBake = await followBakeSupport(client, timing.probeMs, signal);
       let election: Election | undefined;
-      const onChange = startWork(options, context, { isActive: () => election?.check() ?? false, canBake });
+      const onChange = startWork(options, context, { isActive: () => election?.check() ?? false });
       const source = { identify, replaced: 'the API server now belongs to another Kubernetes cluster' };
       election = new Election(context, source, registration, onChange);
       log.info({ replica: registration.instance.id, cluster: id }, 'the sync has started');
@@ -75,7 +73,7 @@ export async function runSync(options: SyncOptions, log: Log, interrupted: Abort
 function startWork(
   options: SyncOptions,
   context: SyncContext,
-  state: Pick<NamespaceContext, 'isActive' | 'canBake'>,
+  state: Pick<NamespaceContext, 'isActive'>,
 ): (active: boolean) => void {
   const { namespaces, importNetworks, fillsSecrets } = options;
   const isAllowed = importNetworks ? networkMatcher(importNetworks) : () => true;

@@ -154,11 +154,9 @@ export class Election {
 }
 
 function conflictOf(own: Instance, replicas: readonly Instance[]): Error | undefined {
-  // Older members ignore the field, and the sync would not recognize its instances.
-  if (!own.origin)
-    return new CommandError('the members are too old for the sync: upgrade them, then run "quorate cluster upgrade"');
   const first = replicas.find(({ origin }) => origin !== undefined);
-  if (!first?.origin || (first.origin.kind === own.origin.kind && first.origin.id === own.origin.id)) return undefined;
+  if (!own.origin || !first?.origin || (first.origin.kind === own.origin.kind && first.origin.id === own.origin.id))
+    return undefined;
   const { kind } = first.origin;
   const other = `${kind === own.origin.kind ? 'another' : 'a'} ${sourceNouns.get(kind) ?? 'system'}`;
   return new CommandError(

@@ -1,5 +1,4 @@
 /** Checks at the start what would otherwise fail only during an outage, when the sync first writes. */
-import { since } from '../../base/levels.js';
 import { errorMessage } from '../../base/thrown.js';
 import type { CallOptions } from '../../client/options.js';
 import type { QuorateClient } from '../../client/quorate-client.js';
@@ -41,18 +40,10 @@ export async function inspect({ client, name, needs }: Cluster, options: CallOpt
 
 /** @throws Error that names the cluster, if it is unreachable or unfit for the sync */
 export async function checkCluster(cluster: Cluster, options: CallOptions): Promise<ClusterState> {
-  const { client, name } = cluster;
-  const [state, { level }] = await Promise.all([inspect(cluster, options), client.cluster.status(options)]).catch(
-    (error: unknown) => {
-      if (isOutage(error)) throw error;
-      throw new CommandError(`${name} rejects the sync: ${errorMessage(error)}`, exitCodeOf(error));
-    },
-  );
+  const state = await inspect(cluster, options).catch((error: unknown) => {
+    if (isOutage(error)) throw error;
+    throw new CommandError(`${cluster.name} rejects the sync: ${errorMessage(error)}`, exitCodeOf(error));
+  });
   if (state.denials.length > 0) throw new CommandError(state.denials.join('; '), CommandExit.DENIED);
-  if (level < Math.max(since.regions, since.protocolFields))
-    throw new CommandError(
-      `${name} is too old for the sync: upgrade its members, then run "quorate cluster upgrade"`,
-      CommandExit.PRECONDITION,
-    );
   return state;
 }

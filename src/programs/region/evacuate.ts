@@ -1,7 +1,6 @@
 /** The operator's part in an evacuation and its end. It needs only the local cluster: the sync checks the source. */
 import { concurrently } from '../../base/async/concurrently.js';
 import { pause } from '../../base/async/timers.js';
-import { since } from '../../base/levels.js';
 import { capacityOf } from '../../base/registry/capacity.js';
 import { isRemote } from '../../base/registry/origin.js';
 import { activeOf } from '../../base/registry/replicas.js';
@@ -62,12 +61,8 @@ export async function evacuate(
   options: EvacuateOptions,
   signal: AbortSignal,
 ): Promise<{ region: string; patterns: string[]; services: EvacuatedService[] }> {
-  const { client, connection } = cluster;
+  const { connection } = cluster;
   const { operatorName, reason } = options;
-  if ((await client.cluster.status()).level < since.evacuations)
-    throw refusal(
-      `an evacuation needs feature level ${since.evacuations}: upgrade all members, then run "quorate cluster upgrade"`,
-    );
   const replica = await activeReplica(cluster, options.name);
   const scope = scopeOf(replica, options);
   const { region, patterns, excluded } = scope;
@@ -171,7 +166,7 @@ async function untilReady({ client }: Cluster, name: string, revision: number, s
       );
     if (performance.now() >= deadline)
       throw refusal(
-        `nothing was evacuated, because the sync has not listed the instances of region ${name}: ${problem || 'check its log, and upgrade it if it is older than this CLI'}`,
+        `nothing was evacuated, because the sync has not listed the instances of region ${name}: ${problem || 'check its log'}`,
       );
     await pause(pollMs, signal);
   }

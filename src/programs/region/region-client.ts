@@ -1,7 +1,6 @@
 /** Calls `quorate.v1.RegionService`, which the client library does not offer. */
 import { limits } from '../../base/limits.js';
 import type { Connection } from '../../client/connection/connection.js';
-import { reasonOf } from '../../client/errors.js';
 import type { CallOptions } from '../../client/options.js';
 import { type Drained, drainedOf, restOfDrainMs } from '../../client/registry/drain.js';
 import type { Instance } from '../../client/registry/instance.js';
@@ -15,25 +14,16 @@ import {
 
 export interface RegionState {
   readonly evacuations: readonly Evacuation[];
-  /** The services that have remote instances or are evacuated, as `namespace/service`. Undefined if not listed. */
-  readonly services?: readonly string[] | undefined;
+  /** The services that have remote instances or are evacuated, as `namespace/service`. Empty without `withServices`. */
+  readonly services: readonly string[];
 }
 
-export async function getRegion(
+export function getRegion(
   connection: Connection,
   { withServices = false, ...options }: CallOptions & { readonly withServices?: boolean } = {},
 ): Promise<RegionState> {
-  const convert = ({ evacuations, services }: GetRegionResponse) => ({
-    evacuations,
-    ...(withServices && { services }),
-  });
-  try {
-    return await connection.unary({ method: regionService.getRegion, convert }, { withServices }, options);
-  } catch (error) {
-    // A cluster with such an old member cannot have an evacuation.
-    if (reasonOf(error) === 'UNIMPLEMENTED') return { evacuations: [] };
-    throw error;
-  }
+  const convert = ({ evacuations, services }: GetRegionResponse) => ({ evacuations, services });
+  return connection.unary({ method: regionService.getRegion, convert }, { withServices }, options);
 }
 
 /** Resolves to the revision of the step. */

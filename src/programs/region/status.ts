@@ -9,10 +9,10 @@ import type { Instance } from '../../client/registry/instance.js';
 import { covers, type Evacuation } from '../../core/model/evacuation.js';
 import { grantText } from '../../core/model/grant-text.js';
 import { syncNamespace } from '../../core/model/registry-keys.js';
-import { grantFor, patternText, type ServiceSelection, selects } from '../../core/model/service-pattern.js';
+import { grantFor, patternText } from '../../core/model/service-pattern.js';
 import { permissionsOf } from '../../terminal/auth/permissions.js';
 import { CommandError, CommandExit } from '../../terminal/exit-codes.js';
-import { findCopies, instancesOf } from './copies.js';
+import { instancesOf } from './copies.js';
 import type { RegionState } from './region-client.js';
 import { replicasOf, reportOf } from './replica-report.js';
 
@@ -42,16 +42,13 @@ export interface SyncStatus {
 type Services = ReadonlyMap<string, readonly Instance[]>;
 
 /**
- * Includes the syncs that have stopped but have left copies or an evacuation, if `region` lists its services.
+ * Includes the syncs that have stopped but have left copies or an evacuation.
  * @throws CommandError if the caller may not read all selected services, because a failover could go unnoticed
  */
-export async function statusOfSyncs(
-  client: QuorateClient,
-  region: RegionState = { evacuations: [] },
-): Promise<SyncStatus[]> {
+export async function statusOfSyncs(client: QuorateClient, region: RegionState): Promise<SyncStatus[]> {
   const { registry } = client;
-  const services = region.services && (await readServices(client, region.services));
-  const origins = [...(services?.values() ?? [])].flat().filter(isRemote);
+  const services = await readServices(client, region.services);
+  const origins = [...services.values()].flat().filter(isRemote);
   const names = new Set([
     ...(await registry.listServices(syncNamespace)).map(({ name }) => name),
     ...origins.flatMap(({ origin }) => origin?.name ?? []),
@@ -70,21 +67,11 @@ async function readServices({ registry }: QuorateClient, paths: readonly string[
   return new Map(await concurrently(paths, async (path) => [path, await instancesOf(registry, path)] as const));
 }
 
-/** For members that are too old to list the services. */
-async function searchServices(client: QuorateClient, name: string, selection: ServiceSelection): Promise<Services> {
-  const skips = (namespace: string, service: string) => !selects(selection, namespace, service);
-  const found = await findCopies(client.registry, name, selection.patterns, { skips });
-  return readServices(
-    client,
-    found.map(({ namespace, service }) => `${namespace}/${service}`),
-  );
-}
-
 async function statusOf(
   client: QuorateClient,
   name: string,
   evacuations: readonly Evacuation[],
-  listed: Services | undefined,
+  services: Services,
 ): Promise<SyncStatus> {
   const replicas = await replicasOf(client.registry, name);
   const active = activeOf(replicas);
@@ -111,7 +98,6 @@ async function statusOf(
     replicas: rows,
     evacuations,
   };
-  const services = listed ?? (await searchServices(client, name, report));
   const isEvacuated = (path: string) => evacuations.some((each) => each.started && covers(each, path));
   return {
     ...sync,

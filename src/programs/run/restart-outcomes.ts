@@ -2,7 +2,7 @@
 import { type Instance, isUsable } from '../../client/registry/instance.js';
 import type { RegistryEvent } from '../../client/watch/events.js';
 
-/** Instances of different versions read these, each followed by the change's ID. Version 0.3.0 sends no ID. */
+/** Instances of different versions read these, each followed by the change's ID. */
 export const reasons = {
   waiting: 'waiting to restart for configuration',
   restarting: 'restart for new configuration',

@@ -1,5 +1,4 @@
 /** Reads a cluster's users, roles, issuers and rules for core/model/access.ts, and warns about changes to them. */
-import { reasonOf } from '../../client/errors.js';
 import type { Issuer, QuorateClient, RemainsSubject, UserInfo, WorkloadRule } from '../../client/index.js';
 import { AccessChange, type AccessIssuer, type AccessState, type AccessUser } from '../../core/model/access.js';
 import { parseGrant } from '../../core/model/grant-text.js';
@@ -16,10 +15,10 @@ export async function readAccess({ auth, issuers: issuersClient }: QuorateClient
     auth.users(),
     auth.roles(),
     auth.tokens(),
-    issuersClient.list().catch(noneBefore040),
+    issuersClient.list(),
   ]);
   return {
-    users: new Map(users.map((user) => [user.name, accessUser(user, issuers)])),
+    users: new Map(users.map((user) => [user.name, accessUser(user)])),
     roles: new Map(roles.map(({ name, grants }) => [name, grants.map(parseGrant)])),
     issuers: new Map(issuers.map((issuer) => [issuer.name, accessIssuer(issuer)])),
     tokens: tokens
@@ -83,15 +82,6 @@ export function accessIssuer(issuer: Omit<AccessIssuer, 'staticKeys'> & Pick<Iss
   return { ...issuer, staticKeys: keys };
 }
 
-function accessUser({ roles, hasPassword, issuer, groups = [] }: UserInfo, issuers: readonly Issuer[]): AccessUser {
-  if (!issuer) return { roles, hasPassword };
-  // Members before 0.5.0 do not list a user's groups, so every group that gives one of its roles counts.
-  const { groupMap = [] } = issuers.find(({ name }) => name === issuer) ?? {};
-  const possible = groupMap.flatMap(({ group, role }) => (roles.includes(role) ? group : []));
-  return { roles, hasPassword, sso: { issuer, groups: groups.length > 0 ? groups : possible } };
-}
-
-function noneBefore040(error: unknown): Issuer[] {
-  if (reasonOf(error) !== 'UNIMPLEMENTED') throw error;
-  return [];
+function accessUser({ roles, hasPassword, issuer, groups = [] }: UserInfo): AccessUser {
+  return issuer ? { roles, hasPassword, sso: { issuer, groups } } : { roles, hasPassword };
 }

@@ -1,7 +1,6 @@
 /** Collects the status of every member of a cluster. */
 
 import { isDenial, type QuorateError } from '../../base/errors.js';
-import { since } from '../../base/levels.js';
 import type { Connection } from '../../client/connection/connection.js';
 import { KnownCluster, otherClusterText } from '../../client/connection/known-cluster.js';
 import { withoutOperation } from '../../client/connection/operation.js';
@@ -131,7 +130,7 @@ function identityOf({ cluster, status }: MemberView): string {
   return `${cluster}/${status?.memberId}`;
 }
 
-/** Consults every member, because a stalled one may not respond, and older versions do not know the alarm. */
+/** Consults every member, because a stalled one may not respond. */
 export function hasStalledDisk(name: string, views: readonly MemberView[]): boolean {
   return views.some(({ status }) => status?.alarms.some(({ kind, member }) => kind === 'diskstall' && member === name));
 }
@@ -192,10 +191,7 @@ export function isForeign(ring: Ring, address: string, status: MemberStatus | un
   const endpoint = ring.find(address);
   if (!endpoint) return false;
   if (!status || ring.isConfigured(endpoint) || endpoint.cluster === undefined) return endpoint.isForeign;
-  const verdict = ring.cluster.verdictOn(endpoint.cluster);
-  // In a cluster that has a lineage, every member supports it, and a leader has it.
-  const isOlder = status.knownLevel < since.eras || (status.role === 'LEADER' && status.level < since.eras);
-  return verdict === 'other' || (verdict === 'unknown' && isOlder);
+  return ring.cluster.verdictOn(endpoint.cluster) === 'other';
 }
 
 async function failedView(address: string, error: QuorateError, probe: PortProbe): Promise<MemberView> {
@@ -217,8 +213,8 @@ function isTimeout({ reason, message }: QuorateError): boolean {
 }
 
 /** The member read its clock between the request and now, so only skew beyond that interval is certain. */
-function clockOffset({ wallClockMs }: MemberStatus, sentAt: number): number | undefined {
-  return wallClockMs === 0 ? undefined : wallClockMs - Math.min(Math.max(wallClockMs, sentAt), Date.now());
+function clockOffset({ wallClockMs }: MemberStatus, sentAt: number): number {
+  return wallClockMs - Math.min(Math.max(wallClockMs, sentAt), Date.now());
 }
 
 /** Sorts members in natural order (n2 before n10), with unnamed members last. */

@@ -51,7 +51,7 @@ export function releaseText(release: Release): string {
 
 function promotionText({ byGuard, judgement }: Release): string {
   if (!byGuard || !judgement) return 'promoted';
-  // Older members name no evidence.
+  // Old stored results name no evidence.
   if (!judgement.services?.length) return judgement.unverified ? 'promoted, unverified' : 'promoted';
   return `promoted${judgement.unverified ? ',' : ':'} ${judgement.why}`;
 }

@@ -1,6 +1,5 @@
 /** Changes the cluster after an export has chosen its revision, and before it reads the documents. */
 import { afterAll, afterEach, beforeAll, describe, expect, test, vi } from 'vitest';
-import { ConfigClient } from '../../../src/client/config/config.js';
 import { connect, type QuorateClient } from '../../../src/client/index.js';
 import { EtcdServer } from '../../../src/programs/import/etcd-server.js';
 import { TestCluster } from '../../support/cluster.js';
@@ -95,20 +94,5 @@ describe.each(['admin', 'config read *'] as const)('with the permission "%s"', (
     const { code, errors } = await exportDuring(tokens[grant], compact);
     expect(errors).toMatch(/revision \d+ was compacted during the export, so the output is incomplete/);
     expect(code).toBe(1);
-  });
-});
-
-test('if a member of 0.7.0 ignores the revision, the type is taken from the history and never guessed', async () => {
-  const { listPage } = ConfigClient.prototype;
-  vi.spyOn(ConfigClient.prototype, 'listPage').mockImplementation(function (this: ConfigClient, namespace, options) {
-    return listPage.call(this, namespace, { ...options, revision: 0 });
-  });
-  expect(await exportDuring(tokens.admin, overwrite(1))).toMatchObject(complete);
-  expect(await exportDuring(tokens.admin, (namespace) => admin.config.delete(`${namespace}/app`))).toMatchObject(
-    complete,
-  );
-  expect(await exportDuring(tokens.admin, overwrite(keptVersions + 1))).toMatchObject({
-    output: '',
-    errors: expect.stringContaining('changed too often during the export'),
   });
 });

@@ -1,6 +1,6 @@
 /**
- * Large responses on a thin link, in virtual time. The members do not pace, as in older releases, so a whole window is
- * queued ahead of every small response.
+ * Large responses on a thin link, in virtual time. The members do not pace, so a whole window is queued
+ * ahead of every small response.
  */
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';

@@ -23,8 +23,6 @@ class Recorded {
   readonly watches: FakeStream<object>[] = [];
   advertised: string[] = [];
   ids: { clusterId: number; timelineId?: number; staleMs?: number } = staging;
-  /** Versions before 0.4.0 have no Logout. */
-  isOld = false;
 
   constructor(
     readonly member: FakeMember,
@@ -34,9 +32,7 @@ class Recorded {
     for (const name of ['logout', 'listMembers', 'status', 'put', 'listServices'] as const)
       member.onUnary<object, object>(methods[name], (_, call) => {
         this.requests.push(call.authorization ? `${name} with credentials` : name);
-        if (name === 'logout' && this.isOld) call.fail(12, 'unknown method');
-        else
-          call.respond({ header: this.header, members: this.advertised.map((clientAddress) => ({ clientAddress })) });
+        call.respond({ header: this.header, members: this.advertised.map((clientAddress) => ({ clientAddress })) });
       });
     member.onStream(registryService.watch, ({ afterRevision }, stream) => {
       this.requests.push('watch');
@@ -144,15 +140,14 @@ describe.each(transports)('with %s', (_name, transport) => {
     expect(warnings).toEqual([]);
   });
 
-  it('asks an older member with credentials, and follows the replacement of all members', async () => {
-    for (const each of [tunnel, learned, third]) Object.assign(each, { isOld: true, ids: { clusterId: 9 } });
+  it('follows the replacement of all members', async () => {
     const { put, ring } = await connected();
     tunnel.member.kill();
     learned.advertised = third.advertised = [learned.member.address, third.member.address];
     await until('the client has learned the third', async () => (await put()) && ring.find(third.member.address));
     learned.member.kill();
     await put();
-    expect(third.requests).toEqual(['logout', 'listMembers with credentials', 'put with credentials']);
+    expect(third.requests).toEqual(['logout', 'put with credentials']);
   });
 
   it('gives a member without a lineage only a request for its status', async () => {
@@ -245,8 +240,8 @@ describe.each(transports)('with %s', (_name, transport) => {
   });
 });
 
-it('logs in at a configured endpoint before it asks an older member at a learned one', async () => {
-  Object.assign(learned, { isOld: true });
+it('logs in at a configured endpoint before it asks a learned member without a lineage for its status', async () => {
+  learned.ids = { clusterId: 9 };
   tunnel.member.onUnary(authService.login, (_, call) => call.respond({ session: 's' }));
   const servers = { endpoints: [tunnel.member.address], tls: undefined, user: 'ann', password: 'secret' };
   const known = new KnownCluster();
@@ -255,7 +250,7 @@ it('logs in at a configured endpoint before it asks an older member at a learned
   await withLearned(servers, { cluster: known, addresses: [endpoint] }, (client) =>
     client.cluster.status({ endpoint }),
   );
-  expect(learned.requests).toEqual(['logout', 'listMembers with credentials', 'status with credentials']);
+  expect(learned.requests).toEqual(['logout', 'status with credentials']);
 });
 
 it('keeps a lineage until a configured endpoint with data and a quorum reports another', () => {

@@ -4,10 +4,10 @@ import type { Instance } from '../../../src/client/registry/instance.js';
 import { allInstances, type InstancePage, instancePageOf } from '../../../src/client/registry/instance-pages.js';
 import { ListInstancesResponse } from '../../../src/wire/proto/gen/quorate.js';
 
-const page = (ids: readonly string[], next?: string, paged = true): InstancePage =>
+const page = (ids: readonly string[], next?: string): InstancePage =>
   instancePageOf(
     ListInstancesResponse.decode(
-      ListInstancesResponse.encode({ instances: ids.map((id) => ({ id, status: 1 })), nextPageToken: next, paged }),
+      ListInstancesResponse.encode({ instances: ids.map((id) => ({ id, status: 1 })), nextPageToken: next }),
     ),
   );
 const idsOf = (instances: readonly Instance[]) => instances.map(({ id }) => id);
@@ -29,12 +29,6 @@ it('fetches all pages in order', async () => {
   const { ask, tokens } = member(page(['a', 'b'], 't1'), page(['c'], 't2'), page([]));
   expect(idsOf(await allInstances(ask))).toEqual(['a', 'b', 'c']);
   expect(tokens).toEqual(['', 't1', 't2']);
-});
-
-it('uses the complete list from a member without pagination, on any page', async () => {
-  expect(idsOf(await allInstances(member(page(['a', 'b'], undefined, false)).ask))).toEqual(['a', 'b']);
-  const { ask } = member(page(['a'], 't1'), page(['a', 'b', 'c'], undefined, false));
-  expect(idsOf(await allInstances(ask))).toEqual(['a', 'b', 'c']);
 });
 
 it('restarts a limited number of times when the revision is compacted', async () => {

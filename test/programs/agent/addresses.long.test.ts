@@ -1,6 +1,6 @@
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
-import { createServer, request } from 'node:http';
+import { createServer } from 'node:http';
 import { networkInterfaces } from 'node:os';
 import { afterAll, beforeAll, describe, expect, it, onTestFailed, onTestFinished } from 'vitest';
 import { TestAgent } from '../../support/agent.js';
@@ -55,26 +55,6 @@ describe.skipIf(!hasIpv6)('on an IPv6 host', () => {
     expect(await agent.resolver.resolve6('web-1.node.consul')).toEqual(['::1']);
     expect(await agent.resolver.resolveSrv('web.service.consul')).toMatchObject([{ name: 'web-1.node.dc1.consul' }]);
     expect(await agent.resolver.resolvePtr(`1${'.0'.repeat(31)}.ip6.arpa`)).toEqual(['web.service.dc1.consul']);
-  });
-
-  it('tries the next member if an older one rejects its address', async () => {
-    const member = new URL(`http://${cluster.member('n1').client}`);
-    let joins = 0;
-    const front = createServer((incoming, response) => {
-      const { method, url: path, headers } = incoming;
-      if (path?.includes('/join') && ++joins === 1) response.writeHead(400).end('Invalid node address');
-      else
-        incoming.pipe(
-          request({ host: '::1', port: member.port, method, path, headers }, (reply) =>
-            reply.pipe(response.writeHead(reply.statusCode ?? 500, reply.headers)),
-          ).on('error', () => response.destroy()),
-        );
-    });
-    const port = await freePort();
-    await once(front.listen(port, '::1'), 'listening');
-    onTestFinished(() => void front.close().closeAllConnections());
-    const agent = await (await prepare('patient', '--endpoints', `[::1]:${port}`)).start();
-    expect(agent.output).toContain('the IPv6 address ::1 needs members of 0.11.0 or later');
   });
 
   it.each([

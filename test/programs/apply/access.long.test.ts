@@ -1,6 +1,5 @@
 /** Who loses access through a change, on every path, and changes that would lock out their caller. */
-import { beforeEach, expect, it, onTestFinished, vi } from 'vitest';
-import { since } from '../../../src/base/levels.js';
+import { beforeEach, expect, it, onTestFinished } from 'vitest';
 import { connect } from '../../../src/client/index.js';
 import { EtcdServer } from '../../../src/programs/import/etcd-server.js';
 import { authService } from '../../../src/wire/proto/gen/etcd.js';
@@ -158,17 +157,4 @@ it("keeps a local administrator's access, also through etcd's API, but lets it r
   await expect(clientOf(token).auth.setPassword('')).rejects.toMatchObject(lockedOut);
   await clientOf(site.users.token(name, 'own', ['admin'])).auth.revokeToken('own', { user: name });
   await site.client.auth.revokeRole(name, name);
-});
-
-it('rejects a nested rule and the settings of logins below feature level 18', async () => {
-  const { auth, issuers } = site.client;
-  vi.spyOn(site.replica.machine, 'level', 'get').mockReturnValue(since.issuers);
-  await issuers.create('k8s', url, { audience, jwks: keys['keys.json'] });
-  await auth.createRule('api', { issuer: 'k8s', claims: { sub: 'prod:api' } });
-  const options = { timeoutMs: 1_500 };
-  const results = await Promise.allSettled([
-    auth.createRule('all', { issuer: 'k8s', claims: { sub: 'prod:*' } }, options),
-    issuers.update('k8s', { disableDeviceFlow: true }, options),
-  ]);
-  expect(results).toMatchObject(results.map(() => ({ reason: { reason: 'LEVEL_NOT_KNOWN' } })));
 });

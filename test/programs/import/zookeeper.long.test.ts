@@ -3,7 +3,6 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { keyOfText } from '../../../src/base/ids.js';
-import { since } from '../../../src/base/levels.js';
 import { run } from '../../../src/cli/program.js';
 import { ZooKeeperServer } from '../../../src/programs/import/zookeeper/zookeeper-server.js';
 import { CommandExit } from '../../../src/terminal/exit-codes.js';
@@ -191,14 +190,6 @@ test('zxids that are too high change nothing, and --new-zxids keeps only the ord
   expect(target.replica.machine.revision).toBe(1);
   expect(await importing(['--new-zxids'])).toEqual({ code: 0, said: expect.not.stringContaining('warning') });
   expect(await czxidsOf(here, paths)).toEqual([5, 6, 7]);
-});
-
-test('a cluster at an older feature level gives new zxids, with a warning', async () => {
-  const { there, target, importing } = await setUp();
-  await skipToEpoch(there, 1);
-  vi.spyOn(target.replica.machine, 'level', 'get').mockReturnValue(since.importedZxids - 1);
-  expect(await importing()).toEqual({ code: 0, said: expect.stringContaining('quorate cluster upgrade') });
-  expect(target.replica.machine.revision).toBeLessThan(10);
 });
 
 test('logs in with SASL, and names the SASL users that the ACLs need', async () => {

@@ -41,7 +41,7 @@ describe.concurrent('outages', () => {
     expect((await replica.get('/readyz')).status).toBe(503);
     expect((await replica.get('/livez')).status).toBe(200);
     await expect
-      .poll(() => statusOfSyncs(us.region.admin))
+      .poll(() => statusOfSyncs(us.region.admin, { evacuations: [], services: [] }))
       .toMatchObject([
         { active: null, replicas: [{ state: 'down', problem: expect.stringContaining('unreachable') }] },
       ]);

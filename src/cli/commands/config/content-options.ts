@@ -93,7 +93,6 @@ export async function checkedChange(
   terminal: Terminal,
   risks?: Risks,
 ): Promise<Extract<PublishChange, { put: unknown }>> {
-  // Send the existing content type as the default, because 0.2.0 members store the default instead of keeping the type.
   const defaultContentType = stable?.contentType ?? contentTypeFor(name.key);
   const contentType = content.contentType ?? defaultContentType;
   const value = { name: fullName(name), bytes: content.put, contentType, secret: content.secret || stable?.secret };

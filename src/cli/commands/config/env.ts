@@ -50,7 +50,7 @@ Examples:
         const published = await documentsIn(client.config, scope);
         return secrets.resolve(published).finally(() => secrets.references?.close());
       });
-      // Released versions allow every name, so only the newer options restrict them.
+      // Every name is allowed unless --allow-env or --expand is given.
       const allowEnv = options.allowEnv ?? (options.expand ? [] : 'all');
       const variables = variablesOf(documents.values(), scope, { ...options, allowEnv }, (message) =>
         terminal.writeError(`warning: ${message}`),

@@ -38,7 +38,7 @@ import { counted } from '../../../terminal/output/table.js';
 import { type DocumentName, documentName } from '../../../terminal/parse.js';
 import { type Session, withClient } from '../../../terminal/session.js';
 import type { Terminal } from '../../../terminal/terminal.js';
-import { isUnavailableCheck } from '../../optional-read.js';
+import { isDenied } from '../../optional-read.js';
 import { Risks } from '../../risks.js';
 import { addPublishOptions, type ChangeOptions, changeOptions, commitFor } from './change-options.js';
 import { printMergeWarnings } from './layering.js';
@@ -222,7 +222,7 @@ async function warnOfReleases(
           warn([`release ${id} is rolling out another version of ${name}; "quorate config abort" stops it`], terminal);
       }
   } catch (error) {
-    if (!isUnavailableCheck(error)) throw error;
+    if (!isDenied(error)) throw error;
   }
 }
 
@@ -308,8 +308,8 @@ async function validateUpFront(
     for (const batch of batches) await client.config.check(batch.map(publishChange));
     if (override === undefined) await checkPolicies(pending, client.config);
   } catch (error) {
-    // Skip validation if the member is too old for schemas, or if the user is read-only and is just previewing changes.
-    if (!isUnavailableCheck(error)) throw error;
+    // Skip validation if the user is read-only and is just previewing changes.
+    if (!isDenied(error)) throw error;
   }
 }
 

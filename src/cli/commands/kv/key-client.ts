@@ -1,8 +1,6 @@
 /** Calls `quorate.v1.KeyService` with the client library's failover, deduplicated retries and resumable watches. */
-import { QuorateError } from '../../../base/errors.js';
 import type { Connection } from '../../../client/connection/connection.js';
 import type { RpcResponse } from '../../../client/connection/ring.js';
-import { reasonOf } from '../../../client/errors.js';
 import type { WatchOptions } from '../../../client/watch/events.js';
 import { ResumableWatch, type WatchEvent } from '../../../client/watch/resumable-watch.js';
 import { Watch } from '../../../client/watch/watch.js';
@@ -75,12 +73,6 @@ export class KeyClient {
     method: Method<Req, object, object, Res>,
     request: Req,
   ): Promise<Res> {
-    return this.connection.unary({ method, convert: (response) => response }, request).catch(explained);
+    return this.connection.unary({ method, convert: (response) => response }, request);
   }
-}
-
-/** Rethrows an error, naming the cause if the member is too old for these commands. */
-export function explained(error: unknown): never {
-  if (reasonOf(error) !== 'UNIMPLEMENTED') throw error;
-  throw new QuorateError('UNIMPLEMENTED', '"quorate kv" needs members of version 0.3.0 or later; upgrade the cluster');
 }

@@ -6,7 +6,7 @@ import { withClient } from '../../../terminal/session.js';
 import type { Terminal } from '../../../terminal/terminal.js';
 import type { RawKey } from '../../../wire/proto/gen/quorate.js';
 import { follow } from '../../follow.js';
-import { explained, KeyClient, type KeyEvent } from './key-client.js';
+import { KeyClient, type KeyEvent } from './key-client.js';
 import { keyJson, keyText } from './key-format.js';
 import { hexOption, type KeyOptions, selectionOf } from './key-options.js';
 
@@ -35,7 +35,7 @@ Examples:
           const json = () => ({ ...event, items: event.items.map((item) => keyJson(item)) });
           for (const line of format ? [eventText(format, json())] : eventLines(event)) terminal.write(`${line}\n`);
         }
-      }).catch(explained);
+      });
     });
 }
 

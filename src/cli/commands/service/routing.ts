@@ -5,7 +5,6 @@ import type { AllFields } from '../../../base/all-fields.js';
 import { limits } from '../../../base/limits.js';
 import { remainingPercent, retryCodes } from '../../../base/registry/traffic.js';
 import type { RetryCode, Routing, ServiceInfo, VersionShare } from '../../../client/index.js';
-import { CommandError, CommandExit } from '../../../terminal/exit-codes.js';
 
 export interface RoutingOptions {
   readonly split?: readonly VersionShare[];
@@ -41,15 +40,10 @@ export function addRoutingOptions(command: Command): Command {
 }
 
 /** Returns the changed routing settings, or undefined if the options do not mention them. */
-export function changedRouting(before: Routing | undefined, options: RoutingOptions): Routing | undefined {
+export function changedRouting(before: Routing, options: RoutingOptions): Routing | undefined {
   const { split, removeSplit, hashHeader, removeHashHeader, retryAttempts, retryOn, removeRetry } = options;
   const given = [split, removeSplit, hashHeader, removeHashHeader, retryAttempts, retryOn, removeRetry];
   if (given.every((option) => option === undefined)) return undefined;
-  if (!before)
-    throw new CommandError(
-      'the member is too old for a traffic split, retry policy or hash header: upgrade the cluster first',
-      CommandExit.FAILED,
-    );
   const retry =
     retryAttempts || retryOn
       ? ({

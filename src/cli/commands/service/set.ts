@@ -170,7 +170,7 @@ function changed(before: ServiceInfo, options: Options): ServiceSettings {
     guard: selfPreservation,
     policy: chosen,
     checks: changedChecks(before.checks, options),
-    routing: changedRouting(before.routing, options),
+    routing: changedRouting(before.routing ?? {}, options),
     minDrainMs: options.minDrainTime,
     minUsable: options.minUsable,
   } satisfies AllFields<ServiceSettings>;

@@ -68,13 +68,7 @@ export const issuerKind: ResourceKind<Spec, Issuer> = {
     if (!desired) return [{ phase: 'remove', run: () => issuers.delete(name) }];
     const run = () => {
       const settings = { ...optionsOf(desired), clientSecret: desired.clientSecret?.text() ?? '' };
-      if (!current) return issuers.create(name, desired.url, settings);
-      // Members before 0.5.0 reject these fields, so they are sent only if they change.
-      return issuers.update(name, {
-        ...settings,
-        ...(current.sessionLifetime === desired.sessionLifetime && { sessionLifetimeMs: undefined }),
-        ...(current.disableDeviceFlow === desired.disableDeviceFlow && { disableDeviceFlow: undefined }),
-      });
+      return current ? issuers.update(name, settings) : issuers.create(name, desired.url, settings);
     };
     return [{ phase: 'prepare', run }];
   },

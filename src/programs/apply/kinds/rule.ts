@@ -53,7 +53,6 @@ export const ruleKind: ResourceKind<Spec, Rule> = {
     const { user, name } = partsOf(fullName);
     if (!desired) return [{ phase: 'remove', run: () => auth.revokeToken(name, { user }) }];
     const { issuer, claims, grants, secrets } = desired;
-    // Members before 0.5.0 reject a renamed rule's JWTs while it exists twice, so it is added right before the old one is removed.
     const run = () => auth.createRule(name, { issuer, claims }, { user, grants, secrets, replace: true });
     return [{ phase: 'finish', run }];
   },

@@ -4,7 +4,6 @@
  */
 import * as z from 'zod';
 import { findSameInstance, hostsOf, type Placement } from '../../../core/model/same-instance.js';
-import { CommandError } from '../../../terminal/exit-codes.js';
 import {
   type Catalog,
   type CatalogNode,
@@ -174,11 +173,7 @@ export class CatalogCopy {
 
   private async readTarget(): Promise<Target> {
     const { nodes, services, filtered } = await readCatalog(this.cluster);
-    const response = await this.cluster.sendToAny({ method: 'GET', path: `${importPath}?consistent` });
-    if (response.status === 404)
-      throw new CommandError(
-        'this member is too old to import services: specify an upgraded member with --endpoints, or import only keys with --prefix',
-      );
+    const response = await this.cluster.send({ method: 'GET', path: `${importPath}?consistent` });
     if (response.status !== 200) throw this.cluster.failure(importPath, response);
     const { Nodes, Services } = this.cluster.parse(importPath, response.text, markersSchema);
     const nodeMarkers = new Map(Nodes.map(({ Node, Moved }) => [Node, Moved ? 'moved' : 'copy'] as const));

@@ -93,7 +93,7 @@ export class ConsulServer {
    * Returns the response on success, or if the server rejects this particular content. Throws for any other failure.
    */
   async put(path: string, body: Buffer | string): Promise<ConsulResponse> {
-    const response = await this.sendToAny({ method: 'PUT', path, body });
+    const response = await this.send({ method: 'PUT', path, body });
     if ([200, 400, 409, 413].includes(response.status)) return response;
     throw this.failure(path, response);
   }
@@ -123,18 +123,6 @@ export class ConsulServer {
         await pause(pauseMs);
       }
     }
-  }
-
-  /**
-   * Like `send`, but tries the other servers after a 404. During a rolling upgrade, only some have the newer endpoints.
-   */
-  async sendToAny(request: Request): Promise<ConsulResponse> {
-    let response = await this.send(request);
-    for (let tried = 1; response.status === 404 && tried < this.servers.endpoints.length; tried++) {
-      this.useNextEndpoint();
-      response = await this.send(request);
-    }
-    return response;
   }
 
   failure(path: string, response: ConsulResponse): CommandError {

@@ -18,7 +18,7 @@ import { ZooKeeperServer } from './zookeeper-server.js';
 
 const maxExamples = 5;
 const zxidWarning =
-  'warning: new zxids are not above ZooKeeper\'s, which breaks fencing tokens: update all members, run "quorate cluster upgrade", and repeat the import';
+  "warning: new zxids are not above ZooKeeper's, which breaks fencing tokens: stop the clients, and repeat the import";
 
 export interface ZooKeeperOptions {
   readonly fromZookeeper?: readonly string[];

@@ -91,7 +91,7 @@ export class ZooKeeperServer {
   /** Whether the cluster accepts a request of this size. A member would close the connection on a larger one. */
   async accepts(requestBytes: number): Promise<boolean> {
     if (requestBytes <= limits.zookeeperRequestBytes) return true;
-    // Version 0.2.0 has a fixed limit, and does not know the operation.
+    // A caller who may not import gets no limit.
     this.requestLimit ??= this.callWithRetry(Op.getRequestLimit, () => {}).then(({ code, body }) =>
       code === ZnodeCode.ok ? body.int() : limits.zookeeperRequestBytes,
     );

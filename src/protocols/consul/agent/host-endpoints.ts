@@ -22,7 +22,7 @@ import { checkCheckCount } from '../../../foreign/consul/record-limits.js';
 import { type RecordTxn, transact } from '../../../server/call/record-txn.js';
 import type { KeepAliveBatcher } from '../../../server/grpc/keep-alive.js';
 import { drainQuery } from '../../../server/registry/drain-query.js';
-import { agentHeaders, agentPaths, invalidNodeAddress } from '../../../wire/agent.js';
+import { agentHeaders, agentPaths } from '../../../wire/agent.js';
 import { indexedAgents } from '../catalog/index-records.js';
 import { findCheck, nodeIn } from '../catalog/registrations.js';
 import { type Report, storeResults } from '../checks/check-writes.js';
@@ -80,7 +80,7 @@ function onJoin(request: ConsulRequest): void {
   const body = request.json(joinBody);
   const { Key: key = '', Address: address = '', Meta: meta, Services: services = [], Checks: checks = [] } = body;
   if (key.length < minKeyLength) throw consulError(400, `Key must have at least ${minKeyLength} characters`);
-  if (!isNodeAddress(address)) throw consulError(400, invalidNodeAddress);
+  if (!isNodeAddress(address)) throw consulError(400, 'Invalid node address');
   const sha256 = hashOfKey(key);
   call.readAt(undefined, ({ level }) => {
     if (level < since.agents) throw featureLevelError();

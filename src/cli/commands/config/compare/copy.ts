@@ -136,7 +136,6 @@ async function copy(
   // Check first, so that nobody confirms a copy that would be rejected, or without seeing the dependents.
   const { merged = [] } = await send(true);
   const dependents = merged.map(({ name }) => name).filter((name) => !pending.some((each) => each.name === name));
-  if (dependents.length > 0) checkLayersNamed(selection, documents);
   for (const name of session.format ? [] : dependents)
     terminal.write(`${changeLine({ name, action: 'change', note: 'through a layer' }, terminal)}\n`);
   printMergeWarnings(merged, terminal);
@@ -162,16 +161,6 @@ async function planOf(
     throw new CommandError('--path needs a document, not a folder', CommandExit.USAGE);
   // The parsers are loaded only here, because they take longer to load than a copy takes.
   return document ? [await (await import('./copy-paths.js')).planPaths(ends, document, options.path, options)] : [];
-}
-
-/** A copy that changes dependents replaces a layer. Members before 0.4.0 do not say which, so it was not skipped. */
-function checkLayersNamed({ patterns }: Selection, documents: readonly ComparedDocument[]): void {
-  const isKnown = documents.some(({ targetIsLayer }) => targetIsLayer);
-  if (isKnown || documents.every(({ key, target }) => !target || patterns.includes(key))) return;
-  throw new CommandError(
-    'one of these documents is a layer in the target, so nothing was copied; name the key of each document to copy',
-    CommandExit.PRECONDITION,
-  );
 }
 
 /** A misspelled source looks like an empty namespace, and `--delete` would empty the target to match it. */

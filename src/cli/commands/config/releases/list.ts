@@ -61,10 +61,8 @@ async function newestOf(config: ConfigClient, { namespace, key }: DocumentName, 
 }
 
 async function newestOfAll(config: ConfigClient, options: ListOptions): Promise<Release[]> {
-  // A namespace whose first document is still in a release is not listed yet. Members before 0.5.0 reject this request.
-  const open = await newestOf(config, { namespace: '', key: '' }, { ...options, open: true }).catch(
-    ignoring('INVALID_NAME'),
-  );
+  // A namespace whose first document is still in a release is not listed yet.
+  const open = await newestOf(config, { namespace: '', key: '' }, { ...options, open: true });
   const namespaces = new Set([
     ...open.map(({ namespace }) => namespace),
     ...(await config.namespaces()).map(({ name }) => name),
@@ -72,15 +70,13 @@ async function newestOfAll(config: ConfigClient, options: ListOptions): Promise<
   const releases: Release[] = [];
   // The user may be allowed to read only the services of a namespace.
   for (const namespace of namespaces)
-    releases.push(...(await newestOf(config, { namespace, key: '' }, options).catch(ignoring('PERMISSION_DENIED'))));
+    releases.push(...(await newestOf(config, { namespace, key: '' }, options).catch(noneIfDenied)));
   return releases.sort((a, b) => b.id - a.id).slice(0, options.limit);
 }
 
-function ignoring(reason: ReturnType<typeof reasonOf>): (error: unknown) => Release[] {
-  return (error) => {
-    if (reasonOf(error) !== reason) throw error;
-    return [];
-  };
+function noneIfDenied(error: unknown): Release[] {
+  if (reasonOf(error) !== 'PERMISSION_DENIED') throw error;
+  return [];
 }
 
 function requestTable(newestFirst: readonly Release[]): string[] {

@@ -44,13 +44,11 @@ export function warningsOf(preview: ReleasePreview, { dryRun = false }: { readon
 
 /** A dry run explains how to add each missing signal. For a release that starts now, one line is enough. */
 function signalWarnings(
-  { missingSignals, signalAdvice, unverified, unmonitored }: ReleasePreview,
+  { missingSignals, signalAdvice, unverified }: ReleasePreview,
   dryRun: boolean,
 ): readonly string[] {
-  // A member that runs 0.3.0 reports only `unmonitored`.
-  const blind = Math.max(unverified, unmonitored);
-  if (blind === 0) return missingSignals;
-  const summary = `the release is unverified for ${counted(blind, 'consumer')} without a health signal`;
+  if (unverified === 0) return missingSignals;
+  const summary = `the release is unverified for ${counted(unverified, 'consumer')} without a health signal`;
   if (!dryRun)
     return [
       `${summary} (docs/guides/canary-releases.md)`,

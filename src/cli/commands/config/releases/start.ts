@@ -1,5 +1,4 @@
 import { Argument, type Command, Option } from 'commander';
-import { reasonOf } from '../../../../client/errors.js';
 import type { BegunRelease, Release, ReleasePreview } from '../../../../client/index.js';
 import { callCommand } from '../../../../terminal/call.js';
 import { CommandError, CommandExit } from '../../../../terminal/exit-codes.js';
@@ -63,19 +62,12 @@ Examples:
           commit,
         };
         await checkForMergeWarnings([change], session);
-        const previewing = config.releases.preview([change], releaseOptions);
-        const preview = await (options.dryRun ? previewing : previewing.catch(ignoreUnsupported));
-        for (const warning of preview ? warningsOf(preview, options) : []) terminal.writeError(warning);
-        if (preview && options.dryRun) printPreview(preview, session, terminal);
+        const preview = await config.releases.preview([change], releaseOptions);
+        for (const warning of warningsOf(preview, options)) terminal.writeError(warning);
+        if (options.dryRun) printPreview(preview, session, terminal);
         else await reportRelease(await config.releases.begin([change], releaseOptions), options, session, terminal);
       }).catch(rethrowWithFlagNames);
     });
-}
-
-/** Members running 0.2.0 support releases but not previews. */
-function ignoreUnsupported(error: unknown): undefined {
-  const reason = reasonOf(error);
-  if (reason !== 'UNIMPLEMENTED' && reason !== 'LEVEL_NOT_KNOWN') throw error;
 }
 
 function printPreview(preview: ReleasePreview, session: Session, terminal: Terminal): void {
