@@ -183,6 +183,29 @@ describeInBrowser('configuration management in the console', (visit) => {
     expect(await stored('prod/banner')).toBe('hello');
   });
 
+  it('stops an edit of a temporary value until it is kept or withdrawn', async () => {
+    for (const key of ['kept', 'withdrawn']) {
+      await config.put(`prod/${key}`, 'info');
+      await config.proposals.propose([{ name: `prod/${key}`, put: 'debug' }], { until: '+1h' });
+    }
+    const page = await open('/config/prod/kept');
+    await review(page, 'warn');
+    await sees(page, 'would cancel the revert of prod/kept');
+    expect(await page.getByRole('button', { name: 'Publish version 3' }).isDisabled()).toBe(true);
+    await expectAccessible(page);
+    await page.getByLabel('Keep the temporary change').check();
+    await press(page, 'Publish version 3');
+    await sees(page, 'Version 3, published');
+
+    const other = await open('/config/prod/withdrawn');
+    await review(other, 'warn');
+    await press(other, 'Withdraw it now');
+    await press(other, 'Keep my changes');
+    expect(await stored('prod/withdrawn')).toBe('info');
+    await press(other, 'Publish version 4');
+    await sees(other, 'Version 4, published');
+  });
+
   it('resumes the changes that a restore has held, and says beforehand whether that publishes them', async () => {
     const restored = await TestCluster.start({ members: 1 });
     onTestFinished(() => restored.stop());

@@ -5,6 +5,7 @@ import { href } from '../frame/router.js';
 import { usePoliciesOf, useSettings } from '../rules/use-rules.js';
 import { count } from '../text/words.js';
 import { useForceOptions } from './force-options.js';
+import { useKeepTemporary } from './keep-temporary.js';
 import { documentHref, proposalHref, releaseHref } from './names.js';
 import { useAuthor } from './permissions.js';
 import { defaultPlan, type Plan, planProblems, rolloutOf, timesOf } from './plan.js';
@@ -44,16 +45,19 @@ export function useDeliveryTerms(documents: Documents, chosen: Plan | undefined,
   const times = timesOf(plan);
   const isProposal = Boolean(approvals || override || times.at || times.until);
   const { boxes, attempt } = useForceOptions({ mayReplace: !isProposal });
+  // The member rejects a second temporary change.
+  const temporary = useKeepTemporary(documents.namespace, times.until ? [] : documents.keys);
   const fields = (
     <>
       {needsRelease && <p class="field">A release policy requires a canary release for this change.</p>}
       <PlanFields {...documents} plan={plan} approvals={requiredApprovals} hasRules={hasRules} onChange={onChange} />
+      {temporary.fields}
       {boxes}
     </>
   );
   return {
     fields,
-    problem: Object.values(planProblems(plan)).find(Boolean),
+    problem: Object.values(planProblems(plan)).find(Boolean) ?? temporary.problem,
     labels: labelsOf(plan, approvals),
     rollout,
     proposal: isProposal ? { ...times, rollout, override, approvals: approvals || undefined } : undefined,

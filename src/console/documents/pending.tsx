@@ -38,9 +38,7 @@ export function ProposalNotices({ name }: { name: DocumentName }) {
       ))}
       {own.length > maxProposals &&
         `${count(own.length - maxProposals, 'more proposal is', 'more proposals are')} open. `}
-      {own.some(({ state }) => state === 'WAITING') && 'Changing the document makes pending proposals outdated. '}
-      {own.some(({ state }) => state === 'TEMPORARY') &&
-        'If you change the document, the temporary change will not be reverted.'}
+      {own.some(({ state }) => state === 'WAITING') && 'Changing the document makes pending proposals outdated.'}
     </Notice>
   );
 }

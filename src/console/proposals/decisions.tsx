@@ -4,6 +4,7 @@ import { api } from '../data/api.js';
 import { now } from '../data/live.js';
 import { useSession } from '../data/session.js';
 import { useStore } from '../data/store.js';
+import { useKeepTemporary } from '../documents/keep-temporary.js';
 import { proposalHref } from '../documents/names.js';
 import { useAuthor } from '../documents/permissions.js';
 import { navigate } from '../frame/router.js';
@@ -108,8 +109,10 @@ function Reject({ of: { id }, onClose }: Props) {
   );
 }
 
-function Renew({ of: { namespace, id, comment, atMs }, onClose }: Props) {
+function Renew({ of: { namespace, id, comment, atMs, untilMs, changes }, onClose }: Props) {
   const author = useAuthor();
+  const keys = changes.filter(({ derived }) => !derived).map(({ key }) => key);
+  const temporary = useKeepTemporary(namespace, untilMs ? [] : keys);
   const isLate = (atMs || Number.POSITIVE_INFINITY) <= useStore(now);
   const send = async (requestId: string) =>
     navigate(
@@ -121,6 +124,7 @@ function Renew({ of: { namespace, id, comment, atMs }, onClose }: Props) {
       button="Create new proposal"
       busy="Proposing…"
       whether="the proposal was created"
+      disabled={temporary.problem}
       send={send}
       onClose={onClose}
     >
@@ -129,6 +133,7 @@ function Renew({ of: { namespace, id, comment, atMs }, onClose }: Props) {
         since, without merging.{' '}
         {isLate && 'Its scheduled time has passed, so it is published as soon as it has enough approvals.'}
       </p>
+      {temporary.fields}
     </WriteDialog>
   );
 }

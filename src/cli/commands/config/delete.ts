@@ -6,6 +6,7 @@ import type { Terminal } from '../../../terminal/terminal.js';
 import { type ConfirmOptions, Risks, yesOption } from '../../risks.js';
 import { reportAdoption, waitOption } from './adoption-text.js';
 import { addChangeOptions, type ChangeOptions, changeOptions } from './change-options.js';
+import { checkTemporary } from './proposals/keep-temporary.js';
 import { addProposingOptions, isProposal, type ProposalOptions, propose } from './proposals/proposal-options.js';
 
 export function deleteCommand(terminal: Terminal): Command {
@@ -26,6 +27,7 @@ Examples:
     )
     .action((name: DocumentName, options: ChangeOptions & ProposalOptions & ConfirmOptions, self: Command) =>
       withClient(self, terminal, async (session) => {
+        await checkTemporary(session, [name], options);
         const risks = new Risks(session, terminal);
         await risks.checkDeletions([name]);
         await risks.confirm('Delete it anyway?', options);

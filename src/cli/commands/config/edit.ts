@@ -22,6 +22,7 @@ import { optionalRead } from '../../optional-read.js';
 import { type ConfirmOptions, Risks, yesOption } from '../../risks.js';
 import { addPublishOptions, type ChangeOptions, changeOptions } from './change-options.js';
 import { mergedText, printMergeWarnings } from './layering.js';
+import { checkTemporary } from './proposals/keep-temporary.js';
 import { addProposingOptions, isProposal, type ProposalOptions, propose } from './proposals/proposal-options.js';
 
 interface EditOptions extends ChangeOptions, ProposalOptions, ConfirmOptions {
@@ -57,6 +58,7 @@ Examples:
     .action((name: DocumentName, options: EditOptions, self: Command) =>
       withClient(self, terminal, async (session) => {
         const before = await session.client.config.get(name);
+        await checkTemporary(session, [name], options);
         const draft = newDraft({ name, before, old: await editableContent(before, session) }, options);
         const discard = () => rmSync(path.dirname(draft.file), { recursive: true, force: true });
         try {

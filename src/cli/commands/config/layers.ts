@@ -11,6 +11,7 @@ import type { Terminal } from '../../../terminal/terminal.js';
 import { notFound } from '../../not-found.js';
 import { addChangeOptions, type ChangeOptions, changeOptions } from './change-options.js';
 import { layersText, mergedText, mergeOption, printMergeWarnings } from './layering.js';
+import { checkTemporary } from './proposals/keep-temporary.js';
 import { addProposingOptions, isProposal, type ProposalOptions, propose } from './proposals/proposal-options.js';
 
 interface LayersOptions extends ChangeOptions, ProposalOptions {
@@ -71,6 +72,7 @@ async function set(
   const { config } = session.client;
   const before = await config.get(name, { stable: true });
   if (!before && layers.length === 0) throw notFound(name, undefined);
+  await checkTemporary(session, [name], options);
   if (before) checkHasValue(before);
   const value = (options.none ? before?.value : await editableContent(before, session)) ?? '';
   const change = {

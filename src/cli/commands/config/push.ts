@@ -42,6 +42,7 @@ import { isDenied } from '../../optional-read.js';
 import { Risks } from '../../risks.js';
 import { addPublishOptions, type ChangeOptions, changeOptions, commitFor } from './change-options.js';
 import { printMergeWarnings } from './layering.js';
+import { checkTemporary } from './proposals/keep-temporary.js';
 import { addProposingOptions, isProposal, type ProposalOptions, propose } from './proposals/proposal-options.js';
 import { previewText, warningsOf } from './releases/preview.js';
 import {
@@ -138,6 +139,8 @@ async function push(
   await checkValues(pending.flatMap(valueToCheck), options.strict, terminal);
   const namesOf = (action: Pushed['action']) =>
     pending.filter((each) => each.action === action).map(({ name }) => documentName(name));
+  const changed = pending.map(({ name }) => name);
+  await checkTemporary(session, changed, options);
   const risks = new Risks(session, terminal);
   await risks.checkNamespaces(namesOf('add').map(({ namespace }) => namespace));
   await risks.checkDeletions(namesOf('delete'));

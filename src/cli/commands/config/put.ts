@@ -9,6 +9,7 @@ import { addChangeOptions, type ChangeOptions, changeOptions, commitFor } from '
 import { addContentOptions, type ContentOptions, checkedChange, givenContent } from './content-options.js';
 import { stableVersion } from './former-version.js';
 import { mergedText, printMergeWarnings } from './layering.js';
+import { checkTemporary } from './proposals/keep-temporary.js';
 import { addProposingOptions, isProposal, type ProposalOptions, propose } from './proposals/proposal-options.js';
 
 interface PutOptions extends ContentOptions, ChangeOptions, ProposalOptions, ConfirmOptions {}
@@ -42,6 +43,7 @@ Examples:
       const options = { ...flags, commit: await commitFor(flags.file, flags, terminal) };
       await withClient(self, terminal, async (session) => {
         const { client, format, currentUser, printResult } = session;
+        await checkTemporary(session, [name], options);
         const risks = new Risks(session, terminal);
         const stable = await stableVersion(client.config, name);
         const change = await checkedChange(name, given, stable, terminal, risks);

@@ -17,6 +17,7 @@ import { Risks } from '../../../risks.js';
 import { reportAdoption, waitOption } from '../adoption-text.js';
 import { addPublishOptions, type ChangeOptions, changeOptions } from '../change-options.js';
 import { printMergeWarnings } from '../layering.js';
+import { checkTemporary } from '../proposals/keep-temporary.js';
 import { addProposingOptions, isProposal, type ProposalOptions } from '../proposals/proposal-options.js';
 import { proposalJson, proposalText } from '../proposals/text.js';
 import {
@@ -125,6 +126,8 @@ async function copy(
   };
   if (pending.length === 0) return session.printResult(result, () => 'nothing to copy');
 
+  const changed = pending.map(({ name }) => name);
+  await checkTemporary(session, changed, options);
   const deleted = pending.filter(({ action }) => action === 'delete');
   await new Risks(session, terminal).checkDeletions(deleted.map(({ name }) => documentName(name)));
   const request = await requestOf(options, session);

@@ -5,9 +5,10 @@ import type { ProposeOptions, PublishChange } from '../../../../client/index.js'
 import type { Session } from '../../../../terminal/session.js';
 import { type ChangeOptions, changeOptions } from '../change-options.js';
 import { checkForMergeWarnings } from '../layering.js';
+import { keepTemporaryOption, type TemporaryOptions } from './keep-temporary.js';
 import { proposalJson, proposalText } from './text.js';
 
-export interface ProposalOptions extends Pick<ProposeOptions, 'at' | 'until' | 'override'> {
+export interface ProposalOptions extends Pick<ProposeOptions, 'at' | 'override'>, TemporaryOptions {
   readonly propose?: boolean;
 }
 
@@ -30,7 +31,8 @@ export function addScheduleOptions(command: Command): Command {
       term('--at <time>', 'schedule the change: "2027-03-01 09:00 Europe/Paris", RFC 3339 with an offset, or +90m'),
     )
     .addOption(term('--until <time>', 'make the change temporary: restore the previous content at this time'))
-    .addOption(term('--override <reason>', 'bypass required approvals and the release policy, and record this reason'));
+    .addOption(term('--override <reason>', 'bypass required approvals and the release policy, and record this reason'))
+    .addOption(keepTemporaryOption());
 }
 
 function nonEmpty(text: string): string {

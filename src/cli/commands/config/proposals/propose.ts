@@ -16,6 +16,7 @@ import {
   type StepOptions,
 } from '../releases/rollout-options.js';
 import { differences } from './differences.js';
+import { checkTemporary } from './keep-temporary.js';
 import { addScheduleOptions, type ProposalOptions, propose } from './proposal-options.js';
 
 interface Options extends ContentOptions, ProposalOptions, StepOptions, ChangeOptions {
@@ -59,6 +60,7 @@ Examples:
       const rollout = hasRollout(options) ? rolloutOptions(options) : undefined;
       const commit = await commitFor(options.file, options, terminal);
       await withClient(self, terminal, async (session) => {
+        await checkTemporary(session, name ? [name] : await renewedDocuments(options, session), options);
         if (!name && options.renew) await confirmRenewal(options.renew, options, session, terminal);
         const risks = new Risks(session, terminal);
         const changes = name ? [await changeOf(session.client.config, name, content, terminal, risks)] : [];
@@ -75,6 +77,10 @@ function usageError(name: DocumentName | undefined, value: string | undefined, o
   if (!options.renew) return 'specify a document, or a proposal with --renew';
   const documentOption = options.file ?? options.delete ?? options.secret ?? options.contentType ?? options.ifVersion;
   return documentOption === undefined ? undefined : 'specify the document that these options apply to';
+}
+
+async function renewedDocuments({ renew }: Options, { client }: Session): Promise<DocumentName[]> {
+  return renew ? (await client.config.proposals.get(renew)).changes.filter(({ derived }) => !derived) : [];
 }
 
 async function confirmRenewal(id: number, { yes }: Options, session: Session, terminal: Terminal): Promise<void> {

@@ -11,10 +11,11 @@ import { type ConfirmOptions, Risks, yesOption } from '../../../risks.js';
 import { addChangeOptions, type ChangeOptions, changeOptions, commitFor } from '../change-options.js';
 import { addContentOptions, type ContentOptions, changeOf, givenContent } from '../content-options.js';
 import { checkForMergeWarnings } from '../layering.js';
+import { checkTemporary, keepTemporaryOption, type TemporaryOptions } from '../proposals/keep-temporary.js';
 import { previewText, warningsOf } from './preview.js';
 import { addRolloutOptions, rethrowWithFlagNames, rolloutOptions, type StepOptions } from './rollout-options.js';
 
-interface ReleaseOptions extends ContentOptions, StepOptions, ChangeOptions, ConfirmOptions {
+interface ReleaseOptions extends ContentOptions, StepOptions, ChangeOptions, ConfirmOptions, TemporaryOptions {
   readonly delete?: boolean;
   readonly follow?: boolean;
 }
@@ -30,6 +31,7 @@ export function releaseCommand(terminal: Terminal): Command {
   return addChangeOptions(addRolloutOptions(command))
     .option('--follow', 'wait until the release ends, and fail unless it is promoted')
     .option('--dry-run', 'list the consumers that each step would reach, without releasing anything')
+    .addOption(keepTemporaryOption())
     .addOption(yesOption())
     .addHelpText(
       'after',
@@ -52,6 +54,7 @@ Examples:
       const commit = await commitFor(options.file, options, terminal);
       await withClient(self, terminal, async (session) => {
         const { config } = session.client;
+        await checkTemporary(session, [name], options);
         const risks = new Risks(session, terminal);
         const change = { ...(await changeOf(config, name, content, terminal, risks)), ifVersion: options.ifVersion };
         if (content) await risks.checkDocument(name);

@@ -1,3 +1,4 @@
+import { REVERT_CANCELED } from '../../../../base/documents/temporary-change.js';
 import { approvalsNeeded, approversOf, withoutLapsedApprovals } from '../../../../core/machine/config/approvals.js';
 import { need } from '../../../../core/model/grant.js';
 import { displayText } from '../../../../core/model/messages/display.js';
@@ -23,7 +24,7 @@ export function proposalMessage(call: Access, proposal: Proposal, detail: Detail
     id,
     namespace,
     state: ProposalState[`PROPOSAL_${overtaken && isPending ? 'OUTDATED' : state}`],
-    why: `${overtaken && !isPending ? 'it will not be reverted: ' : ''}${displayText(overtaken ?? proposal.why)}`,
+    why: `${overtaken && !isPending ? REVERT_CANCELED : ''}${displayText(overtaken ?? proposal.why)}`,
     changes: changeMessages(call, proposal, detail),
     author,
     comment,
