@@ -8,7 +8,7 @@ import { CommandError, CommandExit } from '../../../../terminal/exit-codes.js';
 import { counted } from '../../../../terminal/output/table.js';
 import { type DocumentName, documentName } from '../../../../terminal/parse.js';
 import type { Session } from '../../../../terminal/session.js';
-import { isUnavailableCheck } from '../../../optional-read.js';
+import { isDenied } from '../../../optional-read.js';
 
 export interface TemporaryOptions extends Pick<ProposeOptions, 'until'> {
   readonly keepTemporary?: boolean;
@@ -34,7 +34,7 @@ export async function checkTemporary(
         if (name) throw new CommandError(rejection(name, proposal), CommandExit.PRECONDITION);
       }
     } catch (error) {
-      if (!isUnavailableCheck(error)) throw error;
+      if (!isDenied(error)) throw error;
     }
 }
 
