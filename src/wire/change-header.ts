@@ -1,4 +1,4 @@
-/** The request header that joins several writes into one change. Older members would reject a new field, but ignore it. */
+/** The request header that joins several writes into one change. */
 
 export const changeHeader = 'quorate-change';
 

@@ -32,7 +32,7 @@ interface Options {
 }
 
 async function startMember({ level = KNOWN_LEVEL, certificateDays }: Options = {}) {
-  const replica = Object.assign(new FakeReplica(), { level, leadsSinceMs: Date.now() });
+  const replica = Object.assign(new FakeReplica({ level }), { leadsSinceMs: Date.now() });
   replica.advance(Date.now() - WALL - 60_000);
   const ca = certificateDays === undefined ? undefined : await authority();
   const credentials = ca && credentialsOf(await memberTexts(ca, 'n1', certificateDays));

@@ -4,7 +4,6 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import fc from 'fast-check';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { KNOWN_LEVEL } from '../../src/base/levels.js';
 import { silentLog } from '../../src/base/log.js';
 import { connect } from '../../src/client/index.js';
 import { decodeCommand, encodeCommand } from '../../src/replica/codec/command-codec.js';
@@ -41,7 +40,6 @@ async function startMember() {
   });
   // Drop the other members: they never respond, and a master key is usable only once all members have it.
   Object.assign(api.replica, { members: api.replica.members.slice(0, 1) });
-  api.replica.level = KNOWN_LEVEL;
   api.replica.apply(setBasePaths(basePath('/services', 'default')));
   api.replica.advance(1);
   const provider = await SsoProvider.start();

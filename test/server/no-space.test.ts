@@ -1,7 +1,6 @@
 /** How each write path of the native and etcd APIs responds when the memory quota is exhausted. */
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { Code } from '../../src/base/errors.js';
-import { since } from '../../src/base/levels.js';
 import {
   electionService,
   kvService,
@@ -12,6 +11,7 @@ import {
 import { _etcdserverpb_AlarmRequest_AlarmAction as AlarmAction } from '../../src/wire/proto/gen/etcdserverpb/AlarmRequest.js';
 import { BulkAction } from '../../src/wire/proto/gen/quorate/v1/BulkAction.js';
 import { bulkService, clusterService, configService, registryService } from '../../src/wire/proto/gen/quorate.js';
+import { put } from '../core/machine/builders.js';
 import { type Api, collect, startApi } from './api-client.js';
 import { get, post } from './http/http-client.js';
 
@@ -19,6 +19,8 @@ let api: Api;
 beforeEach(async () => {
   api = await startApi();
   const { client, replica } = api;
+  // Updates may exceed the quota by a share of it, which must have room for their entries in the change log.
+  for (let i = 0; i < 100; i++) replica.apply(put(`filler${i}`, 'v'));
   await client.call(configService.put, document);
   await client.call(registryService.register, { instance, ttlMs: 60_000 });
   await client.call(leaseService.leaseGrant, { ID: '7', TTL: '60' });
@@ -63,12 +65,7 @@ describe('new data is rejected', () => {
     expect(json).toMatchObject({ status: 429, text: expect.stringContaining('database space exceeded') });
   });
 
-  test.each([
-    ['NO_SPACE', since.noSpace],
-    ['OVERLOADED', since.first],
-  ])('by bulk writes, per operation, as %s at feature level %i', async (reason, level) => {
-    if (level > since.first) api.replica.level = level;
-    api.replica.apply({ kind: 'leaseKeepAlive', ids: [] });
+  test('by bulk writes, per operation', async () => {
     const stream = api.client.bidi(bulkService.write);
     const responses = collect(stream);
     stream.write({
@@ -85,8 +82,8 @@ describe('new data is rejected', () => {
     const { messages, error } = await responses;
     expect(error).toBeUndefined();
     expect(messages[0]?.refusals).toMatchObject([
-      { number: 1, reason, code: Code.RESOURCE_EXHAUSTED },
-      { number: 3, reason, code: Code.RESOURCE_EXHAUSTED },
+      { number: 1, reason: 'NO_SPACE', code: Code.RESOURCE_EXHAUSTED },
+      { number: 3, reason: 'NO_SPACE', code: Code.RESOURCE_EXHAUSTED },
     ]);
     expect((await api.client.call(kvService.range, { key })).kvs).toEqual([]);
   });

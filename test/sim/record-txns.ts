@@ -2,7 +2,6 @@
 import type { Key, LeaseId } from '../../src/base/ids.js';
 import type { Random } from '../../src/base/random.js';
 import { type RecordTxn, type Send, transactBy } from '../../src/server/call/record-txn.js';
-import { type LeaseCommands, sendWithLeases } from '../../src/server/registry/txn-fallback.js';
 import type { SimMember } from './members.js';
 import type { WorkloadContext } from './traffic.js';
 
@@ -19,33 +18,25 @@ export class RecordTxns {
     const { replica, runs } = member;
     if (!replica) return;
     const { calls, nextTag } = this.around;
-    const leases: LeaseCommands = {
-      machine: () => replica.machine,
-      submit: (command, _by, settled) => {
-        const operation = { tag: nextTag(), command, requestId: '' };
-        calls.write(member, operation, deadlineMs, () => member.runs === runs && settled?.(), this);
-      },
-    };
     let tag = '';
-    const send: Send = (txn, settled) =>
-      sendWithLeases(leases, txn, (command) => {
-        calls.write(
-          member,
-          { tag, command, requestId: '' },
-          deadlineMs,
-          (response) => {
-            if (response.kind !== 'done' || response.outcome.result.kind !== 'txn' || member.runs !== runs) return;
-            settled(response.outcome.result.succeeded, response.outcome.revision);
-          },
-          this,
-        );
-      });
+    const send: Send = (command, settled) => {
+      calls.write(
+        member,
+        { tag, command, requestId: '' },
+        deadlineMs,
+        (response) => {
+          if (response.kind !== 'done' || response.outcome.result.kind !== 'txn' || member.runs !== runs) return;
+          settled(response.outcome.result.succeeded, response.outcome.revision);
+        },
+        this,
+      );
+    };
     const tagged = (txn: RecordTxn): T => {
       tag = nextTag();
       return plan(txn, tag);
     };
     transactBy(
-      leases.machine,
+      () => replica.machine,
       send,
       tagged,
       done,

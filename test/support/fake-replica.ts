@@ -18,6 +18,7 @@ import {
   type Term,
   term,
 } from '../../src/base/ids.js';
+import { KNOWN_LEVEL } from '../../src/base/levels.js';
 import { silentLog } from '../../src/base/log.js';
 import { processMemory } from '../../src/base/memory/process-memory.js';
 import type { CommandRequest, CommandRun } from '../../src/core/machine/batch.js';
@@ -183,14 +184,24 @@ export class FakeReplica implements Replica {
 
   /**
    * @param recentBytes size of the watch hub's buffer of recent changes; a small value forces watchers to read history
+   * @param level the initial feature level. A lower one is for planting old records with `apply`, before a raise.
    */
-  constructor({ recentBytes = 1 << 20 } = {}) {
+  constructor({ recentBytes = 1 << 20, level = KNOWN_LEVEL } = {}) {
     this.machine = new StateMachine({
       reader: { read: (ref) => this.version(ref) },
       cacheBytes: 1 << 20,
       maxResultBytes: processMemory.budget('etcdResponseBytes'),
     });
-    this.machine.finishLoad(undefined);
+    const { appliedIndex, revision, compactedRevision, clock } = this.machine;
+    const empty = {
+      appliedIndex,
+      appliedTerm: term(0),
+      revision,
+      compactedRevision,
+      compactionCursor: undefined,
+      clock,
+    };
+    this.machine.finishLoad({ ...empty, level });
     const watches = this.faults.boundary('watches');
     this.hub = new Hub({
       history: new StoredHistory({
@@ -315,6 +326,12 @@ export class FakeReplica implements Replica {
   /** Applies a command synchronously. */
   apply(command: Command): Outcome {
     return this.run({ command, requestId: '', principal: MEMBER });
+  }
+
+  /** Raises the cluster's feature level at once. */
+  upgrade(): void {
+    this.level = KNOWN_LEVEL;
+    this.applyRuns([]);
   }
 
   /** Starts a new era, as the first leader does after a restore or accepted data loss. */

@@ -3,7 +3,6 @@
 import { present } from '../../src/base/assert.js';
 import { NEVER_MS } from '../../src/base/auth/never.js';
 import { newTokenSecret, tokenHash } from '../../src/base/auth/token-secret.js';
-import { KNOWN_LEVEL } from '../../src/base/levels.js';
 import type { AuthChange } from '../../src/core/machine/commands/change-auth.js';
 import { parseGrant } from '../../src/core/model/grant-text.js';
 import { signSession } from '../../src/server/auth/sessions.js';
@@ -23,7 +22,6 @@ export class Users {
   private readonly key = new SigningKey();
 
   constructor(private readonly replica: FakeReplica) {
-    replica.level = KNOWN_LEVEL;
     replica.advance(0);
   }
 

@@ -28,7 +28,7 @@ export interface Consumer {
   readonly labels: Readonly<Record<string, string>>;
   /** The ids of the releases that the consumer has already received, and therefore stays in. */
   readonly holds: readonly number[];
-  /** Distinguishes processes that share a name. Clients of 0.2.0 do not send it. */
+  /** Distinguishes processes that share a name. */
   readonly clientId?: string;
 }
 

@@ -48,11 +48,6 @@ function checkOne(check: HealthCheck, field: string): void {
   checkRange(check.fall, `${field}.fall`, 1, limits.maxCheckThreshold);
 }
 
-/** Returns true if a check sets a method, headers, a body, redirects or TLS verification. */
-export function hasOptions({ grpc, http }: HealthCheck): boolean {
-  return Object.keys(optionsOf(grpc ?? http ?? {})).length > 0;
-}
-
 function checkHttp(http: HttpCheck, field: string): void {
   const { path, method, body } = http;
   checkPath(path, `${field}.path`);
@@ -81,7 +76,7 @@ function checkTls({ tls, verifyTls, serverName }: TlsOptions, field: string): vo
     throw invalidField(`${field}.server_name`, `${shown(serverName)} must be a host name or an IP address`);
 }
 
-/** Returns the options introduced with feature level `checkOptions`, omitting those that have their default value. */
+/** Returns a check's HTTP and TLS options, omitting those that have their default value. */
 export function optionsOf(check: Partial<HttpCheck>): Partial<HttpCheck> {
   const { method, headers = {}, body, followRedirects, verifyTls, serverName } = check;
   const sorted = Object.entries(headers).sort(([a], [b]) => (a < b ? -1 : 1));

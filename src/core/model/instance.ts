@@ -12,7 +12,6 @@ import { InstanceStatus } from '../../wire/proto/gen/quorate/v1/InstanceStatus.j
 import type { StatusMark__Output as StatusMark } from '../../wire/proto/gen/quorate/v1/StatusMark.js';
 import type { Instance } from '../../wire/proto/gen/quorate.js';
 import { readAgentInstance } from './agent-record-reader.js';
-import { checkOriginSupported } from './field-levels.js';
 import { checkHealthChecks, type HealthCheckJson, healthCheckFromJson, healthCheckJson } from './health-check.js';
 import {
   checkStatus,
@@ -123,12 +122,11 @@ export function checkInstance(instance: Instance): void {
   if (instance.status !== InstanceStatus.STATUS_UNSPECIFIED) checkStatus(instance.status, 'instance.status');
 }
 
-/** @throws QuorateError INVALID_NAME, INVALID_FIELD or LEVEL_NOT_KNOWN */
-export function checkOrigin({ kind, name, id }: Origin, level: number): void {
+/** @throws QuorateError INVALID_NAME or INVALID_FIELD */
+export function checkOrigin({ kind, name, id }: Origin): void {
   checkServiceName(kind, 'instance.origin.kind');
   checkServiceName(name, 'instance.origin.name');
   checkLabel(id, 'instance.origin.id');
-  checkOriginSupported(level);
 }
 
 /**

@@ -21,7 +21,7 @@ export interface LayeredSource {
   readonly layers: readonly Layer[];
   /** The document's own values, verbatim. */
   readonly own: string;
-  /** The merge mode. Absent for `patch`, which keeps those records identical to the ones older versions write. */
+  /** The merge mode. Absent for `patch`. */
   readonly merge?: MergeRules | undefined;
 }
 

@@ -35,18 +35,10 @@ export function idOf({ wrapped }: LastChange, tag: number): number {
   return wrapped * tagRange + tag;
 }
 
-/**
- * Also accepts the unwrapped ID of version 0.3.0. Otherwise a client that alternates between members would be notified
- * by each of them in turn during an upgrade.
- */
-export function isCurrent(id: number, change: LastChange, tag: number): boolean {
-  return id === idOf(change, tag) || id === change.revision * tagRange + tag;
-}
-
 /** Returns the revision that a client was notified of, 0 if there has been no change, or undefined if it is unknown. */
 export function notifiedRevision(id: number, change: LastChange): number | undefined {
   const { revision } = change;
-  if (isCurrent(id, change, id % tagRange)) return revision;
+  if (id === idOf(change, id % tagRange)) return revision;
   // Once revisions have wrapped around, an outdated ID may stand for many.
   if (revision >= firstWrapped) return undefined;
   const notified = Math.max(0, Math.floor(id / tagRange));

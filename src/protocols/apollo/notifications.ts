@@ -10,7 +10,7 @@ import { enteredAt } from '../../server/releases/rank.js';
 import type { Context } from './context.js';
 import { releaseReadMs } from './downloads.js';
 import { tagOf, tagRange } from './labels.js';
-import { idOf, isCurrent, type LastChange, lastChangeOf, notifiedRevision } from './notification-ids.js';
+import { idOf, type LastChange, lastChangeOf, notifiedRevision } from './notification-ids.js';
 import { type ApolloRequest, headersOf } from './request.js';
 import { hasOpenRelease, keysOf, track, visibleKeys } from './subscription.js';
 
@@ -155,7 +155,7 @@ class NotificationPoll extends LongPoll {
     // Any other ID is outdated, even a higher one, which comes from Apollo or from before a restore.
     const changed = states.filter((state) => {
       const { subscription, revision } = state;
-      return revision > 0 && (revision !== subscription.arrivedAt || !isCurrent(subscription.id, state, tag));
+      return revision > 0 && (revision !== subscription.arrivedAt || subscription.id !== idOf(state, tag));
     });
     if (changed.length > 0) this.notify(changed, tag);
     else if (remainingMs <= 0 && toRead.length > 0) this.notify(toRead, tag);

@@ -50,7 +50,7 @@ type Plan = (AuthChange & { readonly password?: string | undefined }) | undefine
 
 /**
  * Builds a handler for an auth change. The state machine makes the final decision, but `plan` runs first so that a
- * no-op needs neither a password hash nor the `users` feature level.
+ * no-op needs no password hash.
  */
 function changing<Req>(
   plan: (auth: AuthView, request: Req) => Plan,

@@ -6,7 +6,6 @@ import { isReserved } from '../../core/machine/kv/reserved.js';
 import { need } from '../../core/model/grant.js';
 import type { Replica } from '../../replica/types.js';
 import type { Access } from '../../server/call/access.js';
-import { memberChecksLeaseOwners } from '../../server/call/foreign-leases.js';
 import type { UnaryCall } from '../../server/call/unary-call.js';
 import type { Handlers } from '../../server/grpc/handlers.js';
 import { KeepAliveBatcher, type KeepAliveMessages, KeepAliveStream } from '../../server/grpc/keep-alive.js';
@@ -92,15 +91,9 @@ function onGrant(request: LeaseGrantRequest, call: UnaryCall<LeaseGrantResponseI
 }
 
 function onRevoke(request: LeaseRevokeRequest, call: UnaryCall<LeaseRevokeResponseIn>): void {
-  const revoke = (): void =>
-    call.executeOrFail({ kind: 'leaseRevoke', id: leaseIdOf(request.ID) }, '', 'leaseRevoke', (_revoked, revision) => {
-      call.reply({ header: etcdHeader(call.replica, revision) });
-    });
-  if (memberChecksLeaseOwners(call.machine)) {
-    // Wait for a read barrier, because a lagging member might not know that the lease belongs to a session.
-    call.require(need.lease);
-    call.readAt(undefined, revoke);
-  } else revoke();
+  call.executeOrFail({ kind: 'leaseRevoke', id: leaseIdOf(request.ID) }, '', 'leaseRevoke', (_revoked, revision) => {
+    call.reply({ header: etcdHeader(call.replica, revision) });
+  });
 }
 
 function onTimeToLive(request: LeaseTimeToLiveRequest, call: UnaryCall<LeaseTimeToLiveResponseIn>): void {

@@ -124,7 +124,7 @@ const negativeInt = z.int().min(-maxJavaInt).max(-1);
 const storedPort = z.object({
   number: z.int().min(0).max(65_535),
   enabled: z.boolean(),
-  /** A negative number as it was sent, for Eureka clients. `number` is then 0, which older members can read. */
+  /** A negative number as it was sent, for Eureka clients. `number` is then 0. */
   placeholder: negativeInt.optional(),
 });
 type StoredPort = z.output<typeof storedPort>;

@@ -6,8 +6,6 @@
  */
 import { isDeepStrictEqual } from 'node:util';
 import { type LeaseId, NO_LEASE } from '../../base/ids.js';
-import { since } from '../../base/levels.js';
-import { featureLevelError } from '../../core/model/level-error.js';
 import { sanitizeName } from '../../core/model/sanitize-name.js';
 import type { Replica } from '../../replica/types.js';
 import { type InstanceName, Registrar, type Submit } from '../../server/registry/registrar.js';
@@ -164,7 +162,6 @@ export class EurekaWriter {
   }
 
   private async setStatusOverride(instanceName: InstanceName, status: Status, reason = ''): Promise<boolean> {
-    if (this.replica.machine.level < since.statusOverrides) throw featureLevelError();
     // A peer's override is in effect there already, so rejecting it would only make the registries disagree.
     const force = this.source === 'peer';
     return this.registrar.overrideStatus(instanceName, toNative(status), operators[this.source], reason, force);

@@ -2,12 +2,10 @@
 import { isDeepStrictEqual } from 'node:util';
 import { QuorateError } from '../../base/errors.js';
 import { NO_LEASE } from '../../base/ids.js';
-import { since } from '../../base/levels.js';
 import { currentVersion } from '../../core/machine/kv/range-query.js';
 import { sourceOf } from '../../core/machine/znodes/discovery/registration.js';
 import { need, type RequiredPermission } from '../../core/model/grant.js';
 import { shown } from '../../core/model/validate.js';
-import { atLevel } from '../../server/call/level.js';
 import { type RecordTxn, transact } from '../../server/call/record-txn.js';
 import type { HttpResponse } from '../../server/http/http-call.js';
 import { asCaller } from '../../server/registry/registrar.js';
@@ -101,9 +99,7 @@ export function onStatusOverride(request: EurekaRequest, context: Context): void
   const { call } = request;
   call.require(needFor('manage', request, context.namespace));
   const status = readStatus(call.query.get('value') ?? '');
-  atLevel(call, since.statusOverrides, () =>
-    write(request, context, (writer) => writer.overrideStatus(request.name, status).then(doneIf)),
-  );
+  write(request, context, (writer) => writer.overrideStatus(request.name, status).then(doneIf));
 }
 
 export function onEndStatusOverride(request: EurekaRequest, context: Context): void {

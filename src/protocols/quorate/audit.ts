@@ -1,12 +1,10 @@
 /** `quorate.v1.AuditService`. */
 
-import { since } from '../../base/levels.js';
 import { need } from '../../core/model/grant.js';
 import type { Audit } from '../../server/audit/audit.js';
 import { removedMembers } from '../../server/audit/removed-members.js';
 import type { Access } from '../../server/call/access.js';
 import { headerOf } from '../../server/call/header.js';
-import { atLevel } from '../../server/call/level.js';
 import type { Handlers } from '../../server/grpc/handlers.js';
 import { auditService } from '../../wire/proto/gen/quorate.js';
 
@@ -34,7 +32,7 @@ export function serveAudit(table: Handlers, audit: Audit): void {
           findings: [...(file?.findings ?? [])],
         }),
       );
-    call.readAt(undefined, () => atLevel(call, since.users, verify));
+    call.readAt(undefined, verify);
   });
 }
 

@@ -3,13 +3,10 @@
 import { NEVER_MS } from '../../base/auth/never.js';
 import { tokenHash } from '../../base/auth/token-secret.js';
 import { QuorateError } from '../../base/errors.js';
-import { since } from '../../base/levels.js';
 import { limits } from '../../base/limits.js';
 import { wallNow } from '../../base/wall-clock.js';
-import { checkLockout } from '../../core/machine/auth/lockout.js';
 import type { RoleGrants } from '../../core/machine/auth/role-changes.js';
 import type { AuthChange } from '../../core/machine/commands/change-auth.js';
-import { asError } from '../../core/machine/failure.js';
 import { type Grant, need } from '../../core/model/grant.js';
 import { parseGrant } from '../../core/model/grant-text.js';
 import { conditionsOf } from '../../core/model/rule.js';
@@ -53,7 +50,7 @@ export function onChange(request: ChangeAuthRequest, call: ChangeCall, { prevent
   const isProtected = preventsLockout && !isRepeat && holder?.user.id !== call.caller.principal;
   const { permissions } = call;
   const submit = (prepared: AuthChange): void =>
-    changeAuth(call, isProtected ? withLockoutCheck(call, prepared) : prepared, requestId, (revision) => {
+    changeAuth(call, isProtected ? { ...prepared, preventsLockout: true } : prepared, requestId, (revision) => {
       const token = change.action === 'addToken' ? call.machine.auth.tokens.get(change.sha256) : undefined;
       const remains = holder && ownRemains(call, change, holder.user.name, permissions);
       return { header: headerOf(call.replica, revision), token: token && tokenView(call.machine.auth, token), remains };
@@ -62,14 +59,6 @@ export function onChange(request: ChangeAuthRequest, call: ChangeCall, { prevent
   if (change.action === 'setSaslPassword' && saslPassword)
     withEncryptedPassword(call, change.user, saslPassword, (encrypted) => submit({ ...change, encrypted }));
   else withPasswordHash(call, change, isRepeat ? undefined : password, submit);
-}
-
-/** Below its feature level, only this member checks, so two concurrent changes could both pass. */
-function withLockoutCheck({ machine }: ChangeCall, change: AuthChange): AuthChange {
-  if (machine.level >= since.lockoutCheck) return { ...change, preventsLockout: true };
-  const error = checkLockout(machine.auth, change);
-  if (error) throw asError(error);
-  return change;
 }
 
 /**

@@ -4,8 +4,7 @@
  */
 
 import { QuorateError } from '../../base/errors.js';
-import { keyOf, type LeaseId } from '../../base/ids.js';
-import { since } from '../../base/levels.js';
+import { keyOf } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
 import type { ConfigPublishCommand } from '../../core/machine/commands/config-publish.js';
 import { need, type RequiredPermission } from '../../core/model/grant.js';
@@ -41,9 +40,6 @@ export interface BulkPacket {
  */
 export type Substitute = (change: ConfigChange, position: number) => Publication | QuorateError | undefined;
 
-/** @throws QuorateError if the caller may not attach a key to this lease */
-export type LeaseCheck = (lease: LeaseId) => void;
-
 /**
  * Parses a BulkWriteRequest. Invalid operations are reported in the command's outcome, like operations that the state
  * machine rejects.
@@ -55,12 +51,10 @@ export function readPacket(
   request: Buffer,
   publishedAtMs: number,
   substitute?: Substitute,
-  checkLeaseUse?: LeaseCheck,
   maxZnodeBytes = 0,
-  level: number = since.first,
 ): BulkPacket {
   return reading('quorate.v1.BulkWriteRequest', () =>
-    new PacketReader(request, substitute, checkLeaseUse, maxZnodeBytes, level).read(publishedAtMs),
+    new PacketReader(request, substitute, maxZnodeBytes).read(publishedAtMs),
   );
 }
 
@@ -79,9 +73,7 @@ class PacketReader {
   constructor(
     private readonly request: Buffer,
     private readonly substitute: Substitute | undefined,
-    private readonly checkLeaseUse: LeaseCheck | undefined,
     private readonly maxZnodeBytes: number,
-    private readonly level: number,
   ) {
     this.fields = new BulkFields(request);
   }
@@ -204,10 +196,7 @@ class PacketReader {
   private raw(): Buffer {
     const { action, keyStart, keyEnd, valueStart, valueEnd, lease } = this.fields;
     if (keyStart === keyEnd) throw new QuorateError('INVALID_KEY', 'key must not be empty', { field: 'key' });
-    if (lease !== '') {
-      checkLease(lease);
-      this.checkLeaseUse?.(lease as LeaseId);
-    }
+    if (lease !== '') checkLease(lease);
     const { request } = this;
     const key = request.subarray(keyStart, keyEnd);
     const value = request.subarray(valueStart, valueEnd);
@@ -221,10 +210,7 @@ class PacketReader {
     const value = this.request.subarray(valueStart, valueEnd);
     const content = action === bulkActions.publish ? contentOf(value, contentType, '') : 'delete';
     const key = this.request.toString('utf8', keyStart, keyEnd);
-    const requested = changeOf(namespace, key, content, ifVersion, '');
-    // Older members would ignore the default type, and diverge.
-    const change =
-      requested.defaultType && this.level < since.bulkContentTypes ? { ...requested, defaultType: '' } : requested;
+    const change = changeOf(namespace, key, content, ifVersion, '');
     const publication = this.substitute?.(change, this.count) ?? publicationOf(change);
     if (publication instanceof QuorateError) throw publication;
     return encodeOperation(publicationToWire(publication));

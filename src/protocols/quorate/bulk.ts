@@ -5,13 +5,11 @@ import { asBuffer } from '../../base/bytes.js';
 import { reasons } from '../../base/errors.js';
 import { limits } from '../../base/limits.js';
 import { processMemory } from '../../base/memory/process-memory.js';
-import { denied } from '../../core/machine/auth/errors.js';
 import { asError, forDisplay } from '../../core/machine/failure.js';
 import type { BulkFailure, Outcome } from '../../core/machine/types.js';
 import { need } from '../../core/model/grant.js';
 import type { ConfigChange } from '../../core/model/publication.js';
 import type { OutcomeCallback, RequestHandle } from '../../replica/types.js';
-import { mustRejectLease } from '../../server/call/foreign-leases.js';
 import { headerOf } from '../../server/call/header.js';
 import type { BidiHandler } from '../../server/call/message-stream.js';
 import type { StreamingCall } from '../../server/call/streaming-call.js';
@@ -20,7 +18,7 @@ import { needsPreparing } from '../../server/config/prepare.js';
 import type { Handlers } from '../../server/grpc/handlers.js';
 import { type BulkRefusalIn, BulkWriteResponse, bulkService } from '../../wire/proto/gen/quorate.js';
 import type { Message } from '../../wire/proto/schema.js';
-import { type BulkPacket, type LeaseCheck, readPacket, type Substitute } from './bulk-packet.js';
+import { type BulkPacket, readPacket, type Substitute } from './bulk-packet.js';
 
 /** Leaves room for the largest packet in the connection's queue, which `bulkPackets` of them could overflow. */
 function maxWaitingBytes(): number {
@@ -72,16 +70,7 @@ class BulkStreamHandler implements BidiHandler<Buffer> {
   }
 
   private read(request: Buffer, substitute: Substitute): BulkPacket {
-    const checkLease: LeaseCheck = (lease) => {
-      const { machine } = this.call;
-      const { principal } = this.call.caller;
-      if (mustRejectLease(machine, lease, principal)) throw asError(denied(machine, principal, need.admin));
-    };
-    const {
-      limits: { zookeeperRequestBytes },
-      machine: { level },
-    } = this.call;
-    return readPacket(request, Date.now(), substitute, checkLease, zookeeperRequestBytes, level);
+    return readPacket(request, Date.now(), substitute, this.call.limits.zookeeperRequestBytes);
   }
 
   private prepareAndSend(request: Buffer, changes: ReadonlyMap<number, ConfigChange>): void {

@@ -1,9 +1,7 @@
 /** `quorate.v1.ChangeService`. */
 import { changeKinds, maxSearchLength } from '../../base/change-kinds.js';
 import { QuorateError } from '../../base/errors.js';
-import { since } from '../../base/levels.js';
 import { need } from '../../core/model/grant.js';
-import { featureLevelError } from '../../core/model/level-error.js';
 import {
   checkAtMost,
   checkConfigKey,
@@ -16,7 +14,6 @@ import {
 } from '../../core/model/validate.js';
 import type { Access } from '../../server/call/access.js';
 import { headerOf } from '../../server/call/header.js';
-import { atLevel } from '../../server/call/level.js';
 import type { UnaryCall } from '../../server/call/unary-call.js';
 import type { ChangeReader } from '../../server/changes/change-reader.js';
 import { TimelineView } from '../../server/changes/timeline-view.js';
@@ -64,7 +61,7 @@ export function onListChanges(
     search,
     kinds: [...new Set(kinds)],
   };
-  readChangeLog(call, request.read, () => {
+  call.read(request.read, () => {
     const header = headerOf(call.replica, call.revision);
     call.after(reader.list(call.permissions, filter, limit, beforeId), ({ changes, nextBeforeId, ...notes }) =>
       call.reply({ header, changes, nextPageToken: String(nextBeforeId ?? ''), ...notes }),
@@ -75,7 +72,7 @@ export function onListChanges(
 export function onGetChange({ id, read }: wire.GetChangeRequest, call: UnaryCall<wire.GetChangeResponseIn>): void {
   checkNotNegative(id, 'id');
   call.require(need.status);
-  readChangeLog(call, read, () => {
+  call.read(read, () => {
     const change = new TimelineView(call.machine.changeLog, call.permissions).describe(requireEntry(call, id));
     call.reply({ header: headerOf(call.replica, call.revision), change });
   });
@@ -87,20 +84,10 @@ export function onListDegradations(
   reader: ChangeReader,
 ): void {
   requireScope(call, request);
-  call.read(request.read, ({ level, revision }) => {
-    // Callers add this to another result, so they should not have to wait for the feature level.
-    if (level < since.changeLog) throw featureLevelError();
+  call.read(request.read, ({ revision }) => {
     const header = headerOf(call.replica, revision);
     call.after(reader.degradations(call.permissions, request), (found) => call.reply({ header, ...found }));
   });
-}
-
-export function readChangeLog<Res extends object>(
-  call: UnaryCall<Res>,
-  options: wire.ReadOptions | null,
-  read: () => void,
-): void {
-  call.read(options, () => atLevel(call, since.changeLog, read));
 }
 
 function requireScope(call: Access, { namespace, service }: ServiceName): void {

@@ -1,6 +1,5 @@
 /** `quorate.v1.IssuerService`. */
 
-import { since } from '../../base/levels.js';
 import { issuerNotFound } from '../../core/machine/auth/errors.js';
 import type { AuthChange } from '../../core/machine/commands/change-auth.js';
 import { asError } from '../../core/machine/failure.js';
@@ -10,7 +9,6 @@ import { checkIssuerName, checkRequestId, invalidField } from '../../core/model/
 import type { Access } from '../../server/call/access.js';
 import { changeAuth } from '../../server/call/change-auth.js';
 import { headerOf } from '../../server/call/header.js';
-import { atLevel } from '../../server/call/level.js';
 import type { UnaryCall } from '../../server/call/unary-call.js';
 import { dataKeyOf } from '../../server/config/encrypt.js';
 import type { Handlers } from '../../server/grpc/handlers.js';
@@ -149,7 +147,7 @@ function write(
       submit(changeOf({ encryptedSecret: encryptClientSecret(key, name, secret) })),
     );
   if (secret === '') submit(changeOf());
-  else call.readAt(undefined, () => atLevel(call, since.issuers, encrypt));
+  else call.readAt(undefined, encrypt);
 }
 
 function find({ machine }: Access, name: string): Issuer {

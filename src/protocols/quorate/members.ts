@@ -1,13 +1,11 @@
 /** The membership RPCs of `quorate.v1.ClusterService`. */
 import { QuorateError } from '../../base/errors.js';
 import type { MemberId } from '../../base/ids.js';
-import { since } from '../../base/levels.js';
 import { need } from '../../core/model/grant.js';
 import { checkMemberAddress, checkMemberName, shown } from '../../core/model/validate.js';
 import type { MemberInfo } from '../../replica/types.js';
 import type { Member } from '../../server/call/access.js';
 import { headerOf } from '../../server/call/header.js';
-import { atLevel } from '../../server/call/level.js';
 import type { UnaryCall } from '../../server/call/unary-call.js';
 import { type Handlers, withPermission } from '../../server/grpc/handlers.js';
 import {
@@ -82,10 +80,8 @@ function onSetReadReplica({ name, enabled }: SetReadReplicaRequest, call: UnaryC
       `member ${shown(name)} is a voter, which already serves clients; only a learner can be a read replica`,
       { field: 'name' },
     );
-  atLevel(call, since.readReplicas, () => {
-    const changed = call.changeMembership({ kind: 'setReadReplica', id, enabled });
-    call.settle(changed.then(() => ({ header: headerOf(replica, call.revision) })));
-  });
+  const changed = call.changeMembership({ kind: 'setReadReplica', id, enabled });
+  call.settle(changed.then(() => ({ header: headerOf(replica, call.revision) })));
 }
 
 function onRemoveMember(request: RemoveMemberRequest, call: UnaryCall<RemoveMemberResponseIn>): void {

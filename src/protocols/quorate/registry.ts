@@ -2,10 +2,8 @@
 
 import { QuorateError } from '../../base/errors.js';
 import { NO_LEASE } from '../../base/ids.js';
-import { since } from '../../base/levels.js';
 import { limits } from '../../base/limits.js';
 import { currentVersion } from '../../core/machine/kv/range-query.js';
-import { checkInstanceSupported, checkProtocolFieldsSupported } from '../../core/model/field-levels.js';
 import { need } from '../../core/model/grant.js';
 import { checkInstance, checkOrigin, instanceJson } from '../../core/model/instance.js';
 import { checkStatus } from '../../core/model/instance-status.js';
@@ -76,17 +74,13 @@ export function onRegister(request: RegisterRequest, call: UnaryCall<RegisterRes
   const { instance, requestId } = request;
   if (!instance) throw new QuorateError('INVALID_FIELD', 'instance is missing', { field: 'instance' });
   checkInstance(instance);
-  checkInstanceSupported(instance, call.machine.level);
-  if (instance.origin) checkOrigin(instance.origin, call.machine.level);
-  // Older members would not show the field.
-  if (instance.origin && call.machine.level < since.partialFailover) instance.origin.replaces = undefined;
+  if (instance.origin) checkOrigin(instance.origin);
   checkRequestId(requestId);
   const lease = request.lease === '' ? NO_LEASE : checkLease(request.lease);
   if (lease === NO_LEASE) checkTtl(request.ttlMs);
-  const isShared = request.shared && call.machine.level >= since.sharedInstances;
   const json = instanceJson(instance, Date.now(), {
     protocolFields: copiedFields(instance, call),
-    shared: isShared || undefined,
+    shared: request.shared || undefined,
   });
   call.executeAndReply(
     instanceCommands.register(instance, json, lease, request.ttlMs),
@@ -101,7 +95,6 @@ function copiedFields(instance: Instance, call: UnaryCall<RegisterResponseIn>): 
   const { namespace, service, origin, protocolFields: fields } = instance;
   if (!origin || !fields) return undefined;
   checkProtocolFields(fields, service);
-  checkProtocolFieldsSupported(call.machine.level);
   const mayUse = (vip: string) => call.permissions.allows(need.service('register', namespace, sanitizeName(vip)));
   return protocolFieldsJson({ ...fields, authorizedVips: fields.authorizedVips.filter(mayUse) });
 }

@@ -1,12 +1,10 @@
 /** Prepares the change that sets a user's SASL password. */
 import { QuorateError } from '../../base/errors.js';
-import { since } from '../../base/levels.js';
 import { limits } from '../../base/limits.js';
 import { userNotFound } from '../../core/machine/auth/errors.js';
 import { asError } from '../../core/machine/failure.js';
 import { checkAtMost } from '../../core/model/validate.js';
 import type { Call } from '../../server/call/call.js';
-import { atLevel } from '../../server/call/level.js';
 import { dataKeyOf } from '../../server/config/encrypt.js';
 import { encryptSaslPassword, SASL_NAMESPACE } from '../../server/secrets/sasl-passwords.js';
 
@@ -18,7 +16,7 @@ export function withEncryptedPassword<Res>(
   step: (encrypted: string) => void,
 ): void {
   checkAtMost('password', password.length, 'characters', limits.passwordLength);
-  call.readAt(undefined, () => atLevel(call, since.sasl, () => call.after(encrypt(call, user, password), step)));
+  call.readAt(undefined, () => call.after(encrypt(call, user, password), step));
 }
 
 async function encrypt<Res>(call: Call<Res>, name: string, password: string): Promise<string> {

@@ -4,7 +4,6 @@ import { QuorateError } from '../../base/errors.js';
 import type { Revision } from '../../base/ids.js';
 import { currentVersion } from '../../core/machine/kv/range-query.js';
 import type { StateMachine } from '../../core/machine/state-machine.js';
-import { checkSettingsSupported } from '../../core/model/field-levels.js';
 import { need } from '../../core/model/grant.js';
 import { checksWithSecrets } from '../../core/model/health-check.js';
 import { servicePrefix, settingsKey } from '../../core/model/registry-keys.js';
@@ -47,7 +46,7 @@ export function onPutService(
   runner?: CheckRunner,
 ): void {
   const { ifVersion, requestId, tryChecks, author, comment } = request;
-  const settings = validSettings(request, call.machine.level);
+  const settings = validSettings(request);
   if (ifVersion !== undefined) checkNotNegative(ifVersion, 'if_version');
   checkLabel(author, 'author');
   checkComment(comment);
@@ -80,17 +79,16 @@ export function onTryChecks(
   call: UnaryCall<TryChecksResponseIn>,
   runner: CheckRunner,
 ): void {
-  const settings = validSettings(request, call.machine.level);
+  const settings = validSettings(request);
   call.require(need.service('manage', settings.namespace, settings.name));
   call.readAt(undefined, () =>
     tryChangedChecks(call, runner, settings, () => call.reply({ header: headerOf(call.replica, call.revision) })),
   );
 }
 
-function validSettings({ settings }: TryChecksRequest, level: number): ServiceSettings {
+function validSettings({ settings }: TryChecksRequest): ServiceSettings {
   if (!settings) throw new QuorateError('INVALID_FIELD', 'settings is missing', { field: 'settings' });
   checkSettings(settings);
-  checkSettingsSupported(settings, level);
   return settings;
 }
 

@@ -1,6 +1,5 @@
 /** `quorate.v1.UndoService`. */
 import { QuorateError } from '../../base/errors.js';
-import { since } from '../../base/levels.js';
 import { limits } from '../../base/limits.js';
 import { formatInstant, parsePastInstant } from '../../base/text/instant.js';
 import { wallNow } from '../../base/wall-clock.js';
@@ -17,7 +16,7 @@ import {
   checkOverride,
   invalidField,
 } from '../../core/model/validate.js';
-import { inSteps, readBarrier, runAsync, waitForLevel } from '../../server/call/async-call.js';
+import { inSteps, readBarrier, runAsync } from '../../server/call/async-call.js';
 import { headerOf } from '../../server/call/header.js';
 import type { UnaryCall } from '../../server/call/unary-call.js';
 import { requireEntry } from '../../server/changes/visibility.js';
@@ -131,7 +130,6 @@ async function targetsOf(call: UndoCall, request: UndoDocumentsRequest, toMs: nu
 
 function serve(call: UndoCall, undo: Undo, makePlan: () => Promise<Planned>): void {
   runAsync(call, async () => {
-    await waitForLevel(call, undo.override ? since.fullTimeline : since.undo);
     for (let attempt = 1; ; attempt++)
       try {
         return await attemptUndo(call, undo, makePlan);

@@ -1,5 +1,4 @@
 /** The Usage RPC of `quorate.v1.QuotaService`. */
-import { since } from '../../base/levels.js';
 import { limits } from '../../base/limits.js';
 import { groupOf, usageGroups, usageMeasures } from '../../base/quotas/usage.js';
 import { need } from '../../core/model/grant.js';
@@ -19,25 +18,21 @@ export function onUsage(request: UsageRequest, call: UnaryCall<UsageResponseIn>)
   checkLimit(request.limit, 'limit', 0, limits.quotas);
   const limit = request.limit || defaultLimit;
   call.require(need.status);
-  call.read(request.read, ({ level }) => {
-    const { members, memberId } = call.replica;
-    const names = members.flatMap(({ name }) => name || []);
-    // A member of an older version would report the unknown query as a fault.
-    const asked = level >= since.quotas ? names : members.flatMap(({ id, name }) => (id === memberId ? name : []));
-    const responses = new PeerQuerier(call.replica, 'usage').queryEach((name) =>
-      asked.includes(name) ? null : undefined,
+  call.read(request.read, () => {
+    call.after(
+      new PeerQuerier(call.replica, 'usage').queryEach(() => null),
+      ({ responses, unreachable }) => {
+        const { machine, permissions, caller } = call;
+        const rows = [caller.usage.meters.stored.read(machine), ...responses.values()].flat();
+        const visible = usageReport(machine, rows).filter((owner) => isVisible(owner, permissions, caller.userName));
+        const sections = groups.map((group) => visible.filter((owner) => groupOf(owner) === group).sort(order));
+        call.reply({
+          header: headerOf(call.replica, machine.revision),
+          owners: sections.flatMap((owners) => owners.slice(0, limit)),
+          omitted: sections.reduce((sum, { length }) => sum + Math.max(0, length - limit), 0),
+          silentMembers: unreachable,
+        });
+      },
     );
-    call.after(responses, ({ responses: byMember }) => {
-      const { machine, permissions, caller } = call;
-      const rows = [caller.usage.meters.stored.read(machine), ...byMember.values()].flat();
-      const visible = usageReport(machine, rows).filter((owner) => isVisible(owner, permissions, caller.userName));
-      const sections = groups.map((group) => visible.filter((owner) => groupOf(owner) === group).sort(order));
-      call.reply({
-        header: headerOf(call.replica, machine.revision),
-        owners: sections.flatMap((owners) => owners.slice(0, limit)),
-        omitted: sections.reduce((sum, { length }) => sum + Math.max(0, length - limit), 0),
-        silentMembers: names.filter((name) => !byMember.has(name)),
-      });
-    });
   });
 }

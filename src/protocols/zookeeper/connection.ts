@@ -16,14 +16,7 @@ import { type Origin, originOf } from '../../server/auth/origin.js';
 import type { OpenCall } from '../../server/call/open-calls.js';
 import type { Client, Shared } from './context.js';
 import { Credentials } from './credentials.js';
-import {
-  catchUp,
-  type Handshake,
-  openSession,
-  reachLevel,
-  readHandshake,
-  writeHandshakeResponse,
-} from './handshake.js';
+import { catchUp, type Handshake, openSession, readHandshake, writeHandshakeResponse } from './handshake.js';
 import { callPath, sees } from './permissions.js';
 import { type Link, Pipeline } from './pipeline.js';
 import type { Session } from './session.js';
@@ -272,8 +265,7 @@ export class Connection implements Link, OpenCall, ActiveConnection {
     const handshake = readHandshake(message);
     this.shared.calls.checkServing(callPath);
     if (!this.slot.activate(this)) throw new QuorateError('OVERLOADED', this.slot.rejection());
-    const isReady = reachLevel(this.shared).then(() => catchUp(this.shared));
-    this.after(isReady, () => this.open(handshake));
+    this.after(catchUp(this.shared), () => this.open(handshake));
     return true;
   }
 

@@ -8,7 +8,6 @@ import { isDeepStrictEqual } from 'node:util';
 import { mebibytes } from '../../base/bytes.js';
 import type { Boundary } from '../../base/faults.js';
 import { isObject, parseObject } from '../../base/json/json-object.js';
-import { since } from '../../base/levels.js';
 import type { Log } from '../../base/log.js';
 import type { BasePath } from '../../base/settings/base-paths.js';
 import { currentVersion } from '../../core/machine/kv/range-query.js';
@@ -21,8 +20,6 @@ import { CommandQueue } from '../../replica/writes/command-queue.js';
 import { type RecordTxn, transactAsMember } from '../../server/call/record-txn.js';
 
 const checkMs = 1_000;
-/** A new cluster needs a few seconds to determine its feature level. */
-const checksBeforeWarning = 30;
 const checksPerMinute = 60_000 / checkMs;
 const maxSkippedPerMinute = 20;
 
@@ -38,7 +35,6 @@ export class DiscoveryKeeper {
   private readonly queue = new CommandQueue();
   private readonly boundary: Boundary;
   private isWriting = false;
-  private checksBelowLevel = 0;
   private lastOverruled = '';
   private checks = 0;
   /** The check from which to try again after the paths did not fit. The estimate scans keys, so it is rarely repeated. */
@@ -59,10 +55,6 @@ export class DiscoveryKeeper {
     if (this.isWriting) return;
     if (++this.checks % checksPerMinute === 0) this.logged.clear();
     this.warnOfSkipped();
-    if (replica.machine.level < since.zookeeperDiscovery) {
-      if (this.own.length > 0 && ++this.checksBelowLevel === checksBeforeWarning) this.warnOfLevel();
-      return;
-    }
     const stored = readRecord(currentVersion(replica.machine, DISCOVERY_KEY));
     const updated = this.updated(stored);
     if (isDeepStrictEqual(updated, stored)) {
@@ -123,13 +115,6 @@ export class DiscoveryKeeper {
       if (!logged.has(message)) this.log.warn({}, message);
       logged.add(message);
     }
-  }
-
-  private warnOfLevel(): void {
-    const message =
-      `zookeeper.discovery has no effect until the cluster reaches feature level ${since.zookeeperDiscovery}: ` +
-      'update all members, then run `quorate cluster upgrade`';
-    this.log.warn({}, message);
   }
 
   private warnIfOverruled({ paths }: DiscoveryRecord): void {

@@ -1,11 +1,8 @@
 /** The ZooKeeper handshake: a connection's first message, which creates a session or resumes an existing one. */
 
-import { setTimeout as sleep } from 'node:timers/promises';
 import { NO_LEASE } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
-import { levelOfKind } from '../../core/machine/commands/all.js';
 import { isAbandonedRevision } from '../../core/model/era.js';
-import { featureLevelError } from '../../core/model/level-error.js';
 import type { JuteReader } from '../../foreign/zookeeper/reader.js';
 import { PASSWORD_BYTES } from '../../foreign/zookeeper/records.js';
 import type { JuteWriter } from '../../foreign/zookeeper/writer.js';
@@ -13,8 +10,6 @@ import type { Caller } from '../../server/call/caller.js';
 import type { Shared } from './context.js';
 import { hasNoPermissions } from './permissions.js';
 import { Session } from './session.js';
-
-const levelPollMs = 50;
 
 export function readHandshake(input: JuteReader) {
   return {
@@ -48,15 +43,6 @@ export function catchUp({ calls }: Shared): Promise<void> {
     const deadline = performance.now() + limits.zookeeperWaitMs;
     calls.replica.readBarrier(deadline, (error) => (error ? reject(error) : resolve()));
   });
-}
-
-/** Waits for the feature level that znodes need. A new cluster determines its level within its first few seconds. */
-export async function reachLevel({ calls }: Shared): Promise<void> {
-  const end = performance.now() + limits.zookeeperWaitMs;
-  while (calls.replica.machine.level < levelOfKind('znodeSession')) {
-    if (performance.now() > end) throw featureLevelError();
-    await sleep(levelPollMs, undefined, { ref: false });
-  }
 }
 
 /**

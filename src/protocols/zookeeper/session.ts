@@ -1,7 +1,6 @@
 import { createHash, randomBytes } from 'node:crypto';
 import { QuorateError } from '../../base/errors.js';
 import { type LeaseId, MEMBER, type Principal } from '../../base/ids.js';
-import { since } from '../../base/levels.js';
 import { limits } from '../../base/limits.js';
 import { PASSWORD_BYTES } from '../../foreign/zookeeper/records.js';
 import type { Replica } from '../../replica/types.js';
@@ -126,7 +125,7 @@ export class Session {
 
   /** Whether the logged-in user has yet to be recorded as the session's owner. */
   hasNewOwner(user: Principal | undefined): boolean {
-    return user !== undefined && user !== this.owner && this.replica.machine.level >= since.leaseOwners;
+    return user !== undefined && user !== this.owner;
   }
 
   /** Replicates a local session to the cluster, or records its new owner. */

@@ -1,6 +1,5 @@
 /** Decodes ZooKeeper writes into state machine operations, and encodes their outcomes as replies. */
 import type { Key } from '../../base/ids.js';
-import { since } from '../../base/levels.js';
 import { limits } from '../../base/limits.js';
 import type { ZnodeOutcome, ZnodeWritten } from '../../core/machine/types.js';
 import { CreateFlag, historyOf, type SourceZxids, ZnodeCode, type ZnodeOperation } from '../../core/model/znode.js';
@@ -59,7 +58,7 @@ function decodeMulti(input: JuteReader, client: Client): Body {
 
 function decodeSingle(op: number, input: JuteReader, client: Client): ZnodeOperation | undefined {
   if (op === Op.setAcl) return decodeSetAcl(input, client);
-  return op === Op.restore && client.mayImport ? decodeRestore(input, client) : decodePart(op, input, client);
+  return op === Op.restore && client.mayImport ? decodeRestore(input) : decodePart(op, input, client);
 }
 
 function decodePart(op: number, input: JuteReader, client: Client): ZnodeOperation | undefined {
@@ -90,14 +89,11 @@ function decodeSetAcl(input: JuteReader, { credentials }: Client): ZnodeOperatio
   return acl ? { kind: 'setAcl', path, acl, version } : invalid(path, ZnodeCode.invalidAcl);
 }
 
-/**
- * Decodes an imported znode. Unknown ACL schemes are kept. They match no one, so the znode stays protected. Below the
- * feature level for it, the znode gets new zxids, which the import notices.
- */
-function decodeRestore(input: JuteReader, { credentials }: Client): ZnodeOperation {
+/** Decodes an imported znode. Unknown ACL schemes are kept. They match no one, so the znode stays protected. */
+function decodeRestore(input: JuteReader): ZnodeOperation {
   const [path, data, acl, stat] = [input.path(), input.bytes(), readAcl(input), readStat(input)];
   const history = historyOf(stat);
-  const keepsZxids = input.remaining > 0 && credentials.caller.machine.level >= since.importedZxids;
+  const keepsZxids = input.remaining > 0;
   const zxids = keepsZxids
     ? { czxid: stat.czxid, mzxid: stat.mzxid, pzxid: stat.pzxid, floor: input.long() }
     : undefined;

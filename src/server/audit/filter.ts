@@ -50,8 +50,7 @@ export function filterOf(request: ListAuditRequest): (entry: Omit<AuditEntry, 'r
     atMs >= sinceMs &&
     (logins || (action !== 'login' && action !== 'logout') || outcome !== 'ok') &&
     (who === '' || who === (user || via)) &&
-    // The query of an older member has no such field.
-    (!tokenName || tokenName === token) &&
+    (tokenName === '' || tokenName === token) &&
     (!refused || (outcome !== 'ok' && outcome !== 'unknown')) &&
     (!wanted || overlaps(wanted, name));
 }

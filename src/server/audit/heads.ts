@@ -1,6 +1,5 @@
 import { Serial } from '../../base/async/serial.js';
 import { mebibytes } from '../../base/bytes.js';
-import { since } from '../../base/levels.js';
 import { limits } from '../../base/limits.js';
 import type { Log } from '../../base/log.js';
 import { syncDirectory } from '../../base/system/sync-directory.js';
@@ -74,7 +73,6 @@ export class Heads {
       this.recovered ??= await this.recover();
       await this.lines.afterLines(() => this.writer.sync());
       const oldest = await this.deleteExpired(this.recovered);
-      if (this.replica.machine.level < since.users) return;
       const { committed } = this;
       const moved = [...this.recovered, ...this.writer.synced.values()].filter((head) => {
         const before = committed.get(head.file);

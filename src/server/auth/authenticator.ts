@@ -8,7 +8,6 @@ import { isJwt } from '../../base/auth/jwt.js';
 import { isTokenSecret, tokenHash } from '../../base/auth/token-secret.js';
 import { QuorateError } from '../../base/errors.js';
 import { ANONYMOUS, type Principal, UNKNOWN_CALLER } from '../../base/ids.js';
-import { since } from '../../base/levels.js';
 import { limits } from '../../base/limits.js';
 import { wallNow } from '../../base/wall-clock.js';
 import type { AuthView } from '../../core/machine/views.js';
@@ -19,7 +18,7 @@ import { Jwts, type KnownIssuers } from './jwts.js';
 import type { Origin, VerifiedCredential } from './origin.js';
 import { PasswordHasher } from './password-hasher.js';
 import { type Attempt, type Claimant, Passwords } from './passwords.js';
-import { newNonce, newSigningKey, readSession, type Session, signSession } from './sessions.js';
+import { newSigningKey, readSession, type Session, signSession } from './sessions.js';
 import { ExpiredRuleError } from './workload.js';
 
 export class Authenticator {
@@ -107,10 +106,7 @@ export class Authenticator {
     });
     if (session.workload || this.auth.holderOf(session.principal)?.token)
       return { ...session, token: attempt.password };
-    const key = await this.signingKey();
-    // Older members cannot read a token with a nonce.
-    const nonce = this.replica.machine.level >= since.logout ? newNonce() : undefined;
-    return { ...session, token: signSession(session, key, nonce) };
+    return { ...session, token: signSession(session, await this.signingKey()) };
   }
 
   /** Returns the key that signs sessions, and creates it if necessary. */

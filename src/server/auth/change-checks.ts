@@ -11,7 +11,6 @@ import type { AuthChange } from '../../core/machine/commands/change-auth.js';
 import type { AuthView } from '../../core/machine/views.js';
 import { AccessChange, type Accessor, type AccessState, type AccessToken } from '../../core/model/access.js';
 import { missingAccountClaim } from '../../core/model/known-issuers.js';
-import { covers } from '../../core/model/rule.js';
 import { grantsOfToken } from '../../core/model/token-grants.js';
 import type { Token } from '../../core/model/users.js';
 import { shown } from '../../core/model/validate.js';
@@ -42,18 +41,6 @@ export function checkChange(auth: AuthView, caller: Caller, change: AuthChange):
       'ADMIN_NEEDED',
       'this change would lock you out, because you would lose the permission "admin"; keep your own access, or make the change as another administrator',
     );
-}
-
-/** Whether the change adds a rule that is narrower or broader than another. */
-export function nestsRule({ trust }: AuthView, change: AuthChange): boolean {
-  if (change.action !== 'addToken' || !change.rule) return false;
-  const { issuer, conditions } = change.rule;
-  return trust.rules.some(
-    ({ rule, sha256 }) =>
-      rule.issuer === issuer &&
-      sha256 !== change.sha256 &&
-      covers(rule.conditions, conditions) !== covers(conditions, rule.conditions),
-  );
 }
 
 function locksOut(auth: AuthView, { principal, workload }: Caller, change: AuthChange): boolean {

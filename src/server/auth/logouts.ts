@@ -1,9 +1,8 @@
 /**
  * Ends login sessions. A logout takes effect on this member at once, and on the others when it is committed. Without a
- * quorum, or below its feature level, it stays in this member's memory and is retried until the session expires.
+ * quorum, it stays in this member's memory and is retried until the session expires.
  */
 
-import { since } from '../../base/levels.js';
 import { limits } from '../../base/limits.js';
 import { wallNow } from '../../base/wall-clock.js';
 import type { LoginSession } from '../../core/machine/auth/ended-sessions.js';
@@ -35,7 +34,6 @@ export class Logouts {
       this.pending.set(session.id, session);
       this.onEnded();
     }
-    if (this.replica.machine.level < since.logout) return Promise.resolve(false);
     return new Promise((resolve) => {
       const settle = (): void => {
         clearTimeout(timer);
@@ -55,7 +53,7 @@ export class Logouts {
     const now = wallNow();
     for (const { id, untilMs } of this.pending.values()) if (untilMs <= now) this.pending.delete(id);
     const [session] = this.pending.values();
-    if (!session || this.replica.machine.level < since.logout) return;
+    if (!session) return;
     this.isWriting = true;
     const command = { kind: 'changeAuth', change: { action: 'endSession', ...session } } as const;
     void submitAsMember(this.replica, command, {

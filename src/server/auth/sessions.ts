@@ -26,14 +26,11 @@ export function newSigningKey(): string {
   return randomBytes(32).toString('base64url');
 }
 
-/** Distinguishes the sessions that one user starts in the same millisecond. */
-export function newNonce(): string {
-  return randomBytes(6).toString('base64url');
-}
-
-export function signSession({ principal, untilMs, endsStreams }: Session, key: string, nonce?: string): string {
+export function signSession({ principal, untilMs, endsStreams }: Session, key: string): string {
   const prefix = endsStreams ? 'qs_sso_' : 'qs_';
-  return signed(`${prefix}${principal}.${untilMs}${nonce === undefined ? '' : `.${nonce}`}`, key);
+  // Distinguishes the sessions that one user starts in the same millisecond.
+  const nonce = randomBytes(6).toString('base64url');
+  return signed(`${prefix}${principal}.${untilMs}.${nonce}`, key);
 }
 
 /** Returns undefined if the text is not a session token or was not signed with this key. */

@@ -1,4 +1,3 @@
-import { since } from '../../base/levels.js';
 import { limits } from '../../base/limits.js';
 import type { Token } from '../../core/model/users.js';
 import type { Replica } from '../../replica/types.js';
@@ -21,7 +20,7 @@ export class TokenExpiry {
   /** Replicates the pending announcements, one at a time. Call it periodically to retry. */
   flush(): void {
     const { machine } = this.replica;
-    if (this.isWriting || machine.level < since.tokenExpiry) return;
+    if (this.isWriting) return;
     for (const sha256 of this.pending) {
       const token = machine.auth.tokens.get(sha256);
       if (!token || token.isExpiring) this.pending.delete(sha256);

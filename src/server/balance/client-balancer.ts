@@ -4,7 +4,6 @@
  */
 import type { Boundary } from '../../base/faults.js';
 import type { MemberId } from '../../base/ids.js';
-import { since } from '../../base/levels.js';
 import { limits } from '../../base/limits.js';
 import type { Log } from '../../base/log.js';
 import type { MemberInfo, Replica } from '../../replica/types.js';
@@ -101,8 +100,7 @@ export class ClientBalancer {
     this.checkLag(self?.readReplica ?? false);
     const mayShed = clients.size >= (takesClients(self) ? limits.rebalanceMinClients : 1);
     const isNeeded = mayShed || this.excess.isShedding || replica.members.some(({ readReplica }) => readReplica);
-    const isOn = isNeeded && replica.machine.level >= since.readReplicas;
-    const { responses } = await this.querier.queryEach((name) => (isOn && name !== self?.name ? null : undefined));
+    const { responses } = await this.querier.queryEach((name) => (isNeeded && name !== self?.name ? null : undefined));
     const leaving = clients.countLeaving(performance.now());
     this.excess.update(clients.size, leaving, this.noteReports(responses), takesClients(self));
     replica.hasExcessClients = this.excess.isShedding;

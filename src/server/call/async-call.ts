@@ -4,10 +4,9 @@
  * call that is over.
  */
 import type { Steps } from '../../base/async/steps.js';
-import { type Command, levelOfKind, type SingleCommand } from '../../core/machine/commands/all.js';
+import type { Command } from '../../core/machine/commands/all.js';
 import type { Outcome } from '../../core/machine/types.js';
 import type { Call } from './call.js';
-import { atLevel } from './level.js';
 
 /**
  * Keeps the call open while the handler runs, and fails it if the handler rejects. Check permissions before calling
@@ -21,19 +20,6 @@ export function runAsync<Res>(call: Call<Res>, handler: () => Promise<void>): vo
 /** Resolves when reads are linearizable. The caller's permissions are checked again. */
 export function readBarrier<Res>(call: Call<Res>): Promise<void> {
   return new Promise((resolve) => call.over || call.readAt(undefined, () => resolve()));
-}
-
-/** Resolves once the cluster has reached the feature level (see atLevel). */
-export function waitForLevel<Res>(call: Call<Res>, level: number): Promise<void> {
-  return new Promise((resolve) => call.over || atLevel(call, level, resolve));
-}
-
-/**
- * Resolves once the cluster can apply this kind of command. It is for a handler whose preparation queries the peers or
- * ends in a dry run; any other can leave the wait to execute().
- */
-export function waitUntilSupported<Res>(call: Call<Res>, kind: SingleCommand['kind']): Promise<void> {
-  return waitForLevel(call, levelOfKind(kind));
 }
 
 /** Resolves to the result of long work, which shares the event loop (see Call.inSteps). */

@@ -14,7 +14,6 @@ import type { RequiredPermission } from '../../core/model/grant.js';
 import type { CloseListener } from '../../net/grpc/call.js';
 import type { OutcomeCallback, RequestHandle } from '../../replica/types.js';
 import type { CommandQueue } from '../../replica/writes/command-queue.js';
-import { type LeaseCommands, leaseCommands } from '../registry/txn-fallback.js';
 import { Access } from './access.js';
 import { atLevel } from './level.js';
 import { isManagement } from './management.js';
@@ -146,14 +145,6 @@ export abstract class Call<Res> extends Access implements OpenCall, CloseListene
       else this.attempt(() => done(outcome));
     };
     this.wait(this.replicate(command, requestId, this.waitUntil, onOutcome));
-  }
-
-  /**
-   * Creates and revokes a RecordTxn's leases with separate commands, at feature levels where a transaction cannot
-   * change leases itself.
-   */
-  get leaseCommands(): LeaseCommands {
-    return leaseCommands(this.calls.replica, this.queue, this.caller.principal);
   }
 
   /**

@@ -2,7 +2,6 @@ import type { Socket } from 'node:net';
 import { tokenHash } from '../../base/auth/token-secret.js';
 import { isDenial, QuorateError } from '../../base/errors.js';
 import { ANONYMOUS, type Principal, UNKNOWN_CALLER } from '../../base/ids.js';
-import { since } from '../../base/levels.js';
 import { wallNow } from '../../base/wall-clock.js';
 import type { LoginSession } from '../../core/machine/auth/ended-sessions.js';
 import { denied, invalidToken } from '../../core/machine/auth/errors.js';
@@ -10,7 +9,6 @@ import type { CredentialHolder } from '../../core/machine/auth/table.js';
 import type { Command, SingleCommand } from '../../core/machine/commands/all.js';
 import { asError } from '../../core/machine/failure.js';
 import type { StateMachine } from '../../core/machine/state-machine.js';
-import type { ErrorResult } from '../../core/machine/types.js';
 import type { AuthView } from '../../core/machine/views.js';
 import { need, type RequiredPermission } from '../../core/model/grant.js';
 import { grantText } from '../../core/model/grant-text.js';
@@ -30,7 +28,6 @@ import { replicateUnlessOverQuota } from '../usage/early-rejection.js';
 import { CallAudit, type EndedToken, enablesAuthentication } from './call-audit.js';
 import type { Calls } from './calls.js';
 import { contextOfHeader, groupFor, inContext, takesContext } from './change-context.js';
-import { leasesUsedBy, memberChecksLeaseOwners, mustRejectLease } from './foreign-leases.js';
 import type { Failure } from './status.js';
 
 /** Marks a request whose permissions are determined by its command, or by each of its parts. */
@@ -377,9 +374,7 @@ export class Caller {
     this.required ??= byCommand;
     const { machine } = this;
     if (!machine.auth.enabled) return;
-    const denial =
-      (this.isStarting ? machine.authorize(command, this.principal, this.wallMs) : undefined) ??
-      this.foreignLeaseDenial(command);
+    const denial = this.isStarting ? machine.authorize(command, this.principal, this.wallMs) : undefined;
     if (!denial || machine.hasCachedOutcome(requestId, this.principal)) return;
     if (this.audit) this.audit.deniedCommand = command;
     throw this.loginFailure ?? asError(denial);
@@ -432,15 +427,8 @@ export class Caller {
   private withContext(command: SingleCommand): SingleCommand {
     const { group } = this;
     const header = this.headers?.get(changeHeader)[0]?.toString() ?? '';
-    if (!(header || group) || this.machine.level < since.fullTimeline) return command;
+    if (!header && !group) return command;
     return inContext(command, { group, ...contextOfHeader(header, this.holder?.user.name) });
-  }
-
-  private foreignLeaseDenial(command: Command): ErrorResult | undefined {
-    const { machine } = this;
-    if (!memberChecksLeaseOwners(machine)) return undefined;
-    const isRejected = leasesUsedBy(command).some((id) => mustRejectLease(machine, id, this.principal));
-    return isRejected ? denied(machine, this.principal, need.admin) : undefined;
   }
 
   private lookUpPermissions(): Permissions | undefined {

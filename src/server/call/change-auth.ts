@@ -1,15 +1,13 @@
 /** Shared helpers with which all protocols change users, roles and tokens. */
 import { isProvisional, QuorateError } from '../../base/errors.js';
 import type { Revision } from '../../base/ids.js';
-import { since } from '../../base/levels.js';
 import { limits } from '../../base/limits.js';
 import { accessDigest } from '../../core/machine/auth/lockout.js';
 import type { AuthChange } from '../../core/machine/commands/change-auth.js';
 import { asError } from '../../core/machine/failure.js';
-import { checkChange, needsChecks, nestsRule } from '../auth/change-checks.js';
+import { checkChange, needsChecks } from '../auth/change-checks.js';
 import { isSaslPassword } from '../secrets/sasl-passwords.js';
 import type { Call } from './call.js';
-import { atLevel } from './level.js';
 
 export function changeAuth<Res>(
   call: Call<Res>,
@@ -29,8 +27,7 @@ export function changeAuth<Res>(
   else
     call.readAt(undefined, ({ auth }) => {
       if (!isRetry()) checkChange(auth, call.caller, change);
-      const checked = auth.enabled ? { ...change, ifAccess: accessDigest(auth, call.caller.principal) } : change;
-      atLevel(call, nestsRule(auth, change) ? since.nestedRules : since.first, () => submit(checked));
+      submit(auth.enabled ? { ...change, ifAccess: accessDigest(auth, call.caller.principal) } : change);
     });
 }
 

@@ -2,7 +2,7 @@ import { featureLevelError } from '../../core/model/level-error.js';
 import { emptyMemberError } from '../../replica/membership/recovery-watch.js';
 import type { Call } from './call.js';
 
-/** A new cluster takes a few seconds to determine the feature level that all members support. */
+/** The entry that raises the level may not have been applied on this member yet. */
 const maxWaitMs = 5_000;
 const pollMs = 50;
 

@@ -76,10 +76,7 @@ export class RecordScan {
     return true;
   }
 
-  /**
-   * One scan is enough: only older versions store invalid records, and the last member of a rolling upgrade starts after
-   * all of those have stopped.
-   */
+  /** One scan is enough, because no supported version stores invalid records. */
   private async tick(): Promise<void> {
     if (this.hasScanned && this.invalid.size === 0) return;
     await this.boundary.round('stored records', () =>

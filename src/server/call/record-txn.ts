@@ -5,37 +5,22 @@
  */
 
 import { randomBytes } from 'node:crypto';
-import { asBuffer } from '../../base/bytes.js';
 import { QuorateError } from '../../base/errors.js';
-import {
-  type Key,
-  keyOf,
-  type LeaseId,
-  MEMBER,
-  NO_LEASE,
-  type Revision,
-  revision as revisionOf,
-} from '../../base/ids.js';
+import { type Key, type LeaseId, NO_LEASE, type Revision, revision as revisionOf } from '../../base/ids.js';
 import { isObject, type JsonObject, objectBytes, parseObject } from '../../base/json/json-object.js';
-import { since } from '../../base/levels.js';
-import { prefixRange } from '../../base/ranges.js';
-import { levelOfCommand } from '../../core/machine/commands/all.js';
 import { maxRecordsAt } from '../../core/machine/commands/txn-validation.js';
 import { currentVersion, rangeQuery } from '../../core/machine/kv/range-query.js';
 import { withNodeFault } from '../../core/machine/registry/reported-health.js';
 import type { StateMachine } from '../../core/machine/state-machine.js';
 import type { Compare, InstanceWrite, NodeFault, Operation, TxnCommand } from '../../core/machine/types.js';
 import type { KeyVersion } from '../../core/model/key-version.js';
-import { featureLevelError } from '../../core/model/level-error.js';
 import { statusOverrideKey } from '../../core/model/registry-keys.js';
 import type { Replica } from '../../replica/types.js';
 import type { KeyRange } from '../../replica/watch/types.js';
 import type { CommandQueue } from '../../replica/writes/command-queue.js';
 import { submitAsMember } from '../../replica/writes/submit.js';
 import { isRedundant, resultOfWrite } from '../registry/instance-writes.js';
-import { leaseCommands, sendWithLeases } from '../registry/txn-fallback.js';
 import type { Call } from './call.js';
-import { atLevel } from './level.js';
 
 /** Maximum attempts for a transaction that conflicts with concurrent writes. */
 const maxAttempts = 100;
@@ -164,14 +149,6 @@ export class RecordTxn {
   /** Marks all instances on a node as failing or recovered. */
   setNodeFault(node: string, fault: NodeFault): void {
     this.nodeFaults.set(node, fault);
-    if (this.machine.level >= since.registryTxn) return;
-    // Below this feature level the state machine cannot mark a node's instances itself, so the transaction must read
-    // and update each one.
-    for (const { value } of this.list(prefixRange(fault.index))) {
-      const version = this.get(keyOf(asBuffer(value)));
-      const changed = version && withNodeFault(parseObject(version.value) ?? {}, fault.reason);
-      if (changed) this.update(version.key, changed, fault.atMs);
-    }
   }
 
   /** Call after deleting a node with its instances, so that its fault does not apply to a successor in this txn. */
@@ -257,15 +234,12 @@ export class RecordTxn {
       if (isRedundant(this.machine, write)) this.instances.delete(key);
       else this.instances.set(key, write);
     }
-    const instances = [...this.instances.values()];
-    const isNative = this.machine.level >= since.registryTxn;
-    if (!isNative) for (const write of instances) success.push(this.asOperation(write));
     const registry = {
       grants: [...this.grants].map(([id, ttlMs]) => ({ id, ttlMs })),
       renewals: [...this.renewals],
       releases: [...this.releases],
-      instances: isNative ? instances : [],
-      nodeFaults: isNative ? [...this.nodeFaults.values()] : [],
+      instances: [...this.instances.values()],
+      nodeFaults: [...this.nodeFaults.values()],
     };
     return { success, registry: Object.values(registry).some(({ length }) => length > 0) ? registry : undefined };
   }
@@ -325,7 +299,6 @@ export function transactBy<T>(
   newLeaseId = randomLeaseId,
   attemptsLeft = maxAttempts,
 ): void {
-  if (machine().level < since.ownedRecords) throw featureLevelError();
   if (attemptsLeft === 0) throw contended();
   const txn = new RecordTxn(machine(), newLeaseId);
   let finish: (revision: Revision) => void;
@@ -353,9 +326,7 @@ export function transactAsMember<T>(
   plan: (txn: RecordTxn) => T,
   done: (error: unknown, result: T | undefined) => void,
 ): void {
-  const send: Send = (txn, settled) =>
-    sendWithLeases(leaseCommands(replica, queue, MEMBER), txn, (sent) => submit(sent, settled));
-  const submit: Send = (txn, settled) => {
+  const send: Send = (txn, settled) => {
     void submitAsMember(replica, txn, {
       queue,
       done({ error, outcome }) {
@@ -394,18 +365,13 @@ export function transact<T, Res>(
   const giveUpAt = performance.now() + retryForMs;
   const send: Send = (txn, settled) => {
     if (performance.now() > giveUpAt) throw contended();
-    // Call.execute would wait too, but only after the txn's leases were created, and with a plan for the lower level.
-    const level = levelOfCommand(txn) ?? 0;
-    if (call.machine.level < level) return atLevel(call, level, () => transact(call, plan, done));
     // Without users, roles or auditing, the required permissions are omitted to keep the Raft log small. If
     // authentication is enabled in the meantime, the transaction is rejected.
     const { users, roles } = call.machine.auth;
     const needs = users.size + roles.size > 0 || call.caller.audit ? call.caller.needs : undefined;
-    sendWithLeases(call.leaseCommands, { ...txn, needs }, (sent) =>
-      call.executeOrFail(sent, '', 'txn', ({ succeeded }, revision) => settled(succeeded, revision)),
-    );
+    call.executeOrFail({ ...txn, needs }, '', 'txn', ({ succeeded }, revision) => settled(succeeded, revision));
   };
-  atLevel(call, since.ownedRecords, () => transactBy(() => call.machine, send, plan, done));
+  transactBy(() => call.machine, send, plan, done);
 }
 
 function contended(): QuorateError {

@@ -1,7 +1,6 @@
-/** The queries of the change log, for all APIs. The caller has checked the request and the feature level. */
+/** The queries of the change log, for all APIs. The caller has checked the request. */
 
 import type { Key } from '../../base/ids.js';
-import { since } from '../../base/levels.js';
 import { timelineOmissions } from '../../core/machine/changes/declarations.js';
 import { groupIdOf } from '../../core/machine/changes/related-entries.js';
 import { currentVersion } from '../../core/machine/kv/range-query.js';
@@ -40,7 +39,6 @@ export interface ChangePage {
   readonly notCovered: string[];
 }
 
-const notCoveredYet = 'deregistrations and administrative changes, below feature level 20 (see "quorate audit")';
 /** A page ends early once its entries have this many characters, so that it fits in a message. */
 const pageCharacters = 512 * 1_024;
 /** A search must describe every entry that it examines, so it yields more often and its pages can end early. */
@@ -70,7 +68,7 @@ export class ChangeReader {
     const changes: Change[] = [];
     const isFound = searchFor(filter.search ?? '');
     let [characters, examined, lastId, more] = [0, 0, 0, false];
-    const { changeLog, level } = this.replica.machine;
+    const { changeLog } = this.replica.machine;
     const view = new TimelineView(changeLog, viewer);
     const visit = (stored: ChangeEntry): boolean => {
       if (stored.id <= afterId) return false;
@@ -93,7 +91,7 @@ export class ChangeReader {
       nextBeforeId: more ? lastId : undefined,
       silent: relations?.silent ?? [],
       unknownService: service !== '' && !isInUse && !this.isKnown(filter),
-      notCovered: level < since.fullTimeline ? [...timelineOmissions, notCoveredYet] : timelineOmissions,
+      notCovered: timelineOmissions,
     };
   }
 

@@ -82,7 +82,7 @@ async function readersAmong(
 /** How long a member that did not respond is left out, so that it does not delay every event of a large outage. */
 const skipMs = 5_000;
 
-/** Asks all members. Needs feature level `changeLog`. */
+/** Asks all members. */
 export class ServiceDocuments {
   private readonly skippedUntil = new Map<string, number>();
 

@@ -1,7 +1,6 @@
 /** Logs the credentials that expire soon, and forgets those that have been renewed or are no longer used. */
 import { findConditions } from '../../base/conditions/table.js';
 import type { Boundary } from '../../base/faults.js';
-import { since } from '../../base/levels.js';
 import { wallNow } from '../../base/wall-clock.js';
 import type { Calls } from '../call/calls.js';
 import { PeerQuerier } from '../peer-query/peer-querier.js';
@@ -44,14 +43,12 @@ export class CredentialMonitor {
 
   /** A program may connect to another member after its certificate is renewed, so all of them are asked. */
   private async forget(nowMs: number): Promise<void> {
-    const { deniedTokens, tls, replica } = this.calls;
+    const { deniedTokens, tls } = this.calls;
     deniedTokens.forgetUnused(nowMs);
     tls?.clients?.forgetUnused(nowMs);
     const names = tls?.clients?.idleNames(nowMs) ?? [];
     if (names.length === 0) return;
-    const { responses } = await this.querier.queryEach((member) =>
-      member === replica.memberName || replica.machine.level >= since.expiredCredentials ? names : undefined,
-    );
+    const { responses } = await this.querier.queryEach(() => names);
     tls?.clients?.forgetRenewed([...responses.values()].flat());
   }
 }

@@ -2,7 +2,6 @@
 
 import { QuorateError } from '../../base/errors.js';
 import type { Boundary } from '../../base/faults.js';
-import { since } from '../../base/levels.js';
 import type { Log } from '../../base/log.js';
 import { freezeError } from '../../core/machine/gate.js';
 import type { DocumentName } from '../../core/model/config-keys.js';
@@ -40,7 +39,7 @@ export class HistoryRetention {
   get isDue(): boolean {
     const { replica, retentionMs } = this.options;
     if (retentionMs === undefined || replica.leadsSinceMs === undefined) return false;
-    return replica.machine.level >= since.stableHistory && performance.now() >= this.dueAt;
+    return performance.now() >= this.dueAt;
   }
 
   /** Purges expired deleted documents once. Never rejects; failures are retried in a later scan. */

@@ -7,13 +7,11 @@ import { hash } from 'node:crypto';
 import { present } from '../../base/assert.js';
 import type { MergeRules } from '../../base/documents/merge-rules.js';
 import { QuorateError } from '../../base/errors.js';
-import { since } from '../../base/levels.js';
 import type { Candidate, MergeResult } from '../../content/jobs.js';
 import type { StateMachine } from '../../core/machine/state-machine.js';
 import { type ConfigVersion, type DocumentName, fullName } from '../../core/model/config-keys.js';
 import { need } from '../../core/model/grant.js';
 import type { Layer } from '../../core/model/layers.js';
-import { featureLevelError } from '../../core/model/level-error.js';
 import { ContentJob, checkMayValidate, type Preparer } from './content-job.js';
 import { LayerGraph } from './layer-graph.js';
 import { checkSize, type RequestedChange, type RequestedContent } from './publish-request.js';
@@ -95,9 +93,7 @@ function rulesOf(
   content: RequestedContent,
 ): MergeRules | undefined {
   const { merge } = machine.config(namespace, key)?.source ?? machine.rules.settingsOf(namespace);
-  if ((content.merge ?? merge) !== 'spring') return undefined;
-  if (machine.level < since.springMerge) throw featureLevelError();
-  return 'spring';
+  return (content.merge ?? merge) === 'spring' ? 'spring' : undefined;
 }
 
 /** Builds the worker job for a set of changes. */

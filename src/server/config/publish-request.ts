@@ -3,7 +3,6 @@
 import { hash } from 'node:crypto';
 import type { MergeRules } from '../../base/documents/merge-rules.js';
 import { QuorateError } from '../../base/errors.js';
-import { since } from '../../base/levels.js';
 import { limits } from '../../base/limits.js';
 import type { DocumentName } from '../../core/model/config-keys.js';
 import type { ConfigChange, ConfigContent, Publication } from '../../core/model/publication.js';
@@ -48,15 +47,6 @@ export function asRequested({ value, contentType, sha256, source }: ConfigConten
     layers: source.layers,
     merge: source.merge ?? 'patch',
   };
-}
-
-/**
- * Returns the feature level that the merge requires. An older member would merge a layer's dependents under the wrong
- * rules.
- */
-export function levelToMerge(changes: readonly RequestedChange[]): number {
-  const usesSpring = changes.some(({ content }) => content !== 'delete' && content.merge === 'spring');
-  return usesSpring ? since.springMerge : since.layers;
 }
 
 /** Upper bound on the protobuf overhead of one change in a command. */

@@ -15,12 +15,12 @@ import type { ReleaseBeginCommand } from '../../core/machine/commands/release-be
 import { asError } from '../../core/machine/failure.js';
 import type { StateMachine } from '../../core/machine/state-machine.js';
 import { type ConfigChange, withKeptType } from '../../core/model/publication.js';
-import { execute, readBarrier, waitForLevel } from '../call/async-call.js';
+import { execute, readBarrier } from '../call/async-call.js';
 import { type Call, resultOf } from '../call/call.js';
 import { checkDeletions } from './in-use.js';
 import type { Merged } from './merge-and-check.js';
 import { needsPreparing, type Prepared, prepare } from './prepare.js';
-import { asRequested, levelToMerge, type RequestedChange } from './publish-request.js';
+import { asRequested, type RequestedChange } from './publish-request.js';
 
 /** A command that lists its changes. */
 export type ChangeCommand = ConfigPublishCommand | ReleaseBeginCommand | ProposeCommand;
@@ -46,7 +46,6 @@ export interface Published extends Applied {
 export async function publish<Res>(call: Call<Res>, command: PublishCommand, requestId: string): Promise<Published> {
   const requested = changesOf(command, call.machine);
   const isPlain = !requested.some((change) => needsPreparing(call.machine, change));
-  if (!isPlain) await waitForLevel(call, levelToMerge(requested));
 
   for (let attempt = 1; ; attempt++) {
     let prepared: Prepared;

@@ -1,7 +1,6 @@
 import { assert, present } from '../../base/assert.js';
 import type { QuorateError } from '../../base/errors.js';
 import { ANONYMOUS, type LeaseId, type Principal, type Revision } from '../../base/ids.js';
-import { since } from '../../base/levels.js';
 import { limits } from '../../base/limits.js';
 import { NOT_ALLOWED } from '../../core/machine/commands/lease-keep-alive.js';
 import { asError } from '../../core/machine/failure.js';
@@ -9,7 +8,6 @@ import type { Outcome } from '../../core/machine/types.js';
 import type { OutcomeCallback, Replica } from '../../replica/types.js';
 import { CommandQueue } from '../../replica/writes/command-queue.js';
 import type { CallAudit } from '../call/call-audit.js';
-import { mustRejectLease } from '../call/foreign-leases.js';
 import type { BidiHandler, Input, MessageStream, Running } from '../call/message-stream.js';
 
 /** An API family's keep-alive message format. */
@@ -70,11 +68,6 @@ export class KeepAliveBatcher {
 
   /** @param quietMs how long the caller had sent no keep-alive before this one */
   add(renewal: Renewal, quietMs: number): void {
-    const { machine } = this.replica;
-    if (mustRejectLease(machine, renewal.lease, renewal.owner.principal)) {
-      renewal.owner.onRenewed(renewal, NOT_ALLOWED, machine.revision);
-      return;
-    }
     this.pending++;
     this.schedule(this.flushedAt + this.intervalMs(renewal.lease, quietMs));
     this.waiting.push(renewal);
@@ -122,8 +115,7 @@ export class KeepAliveBatcher {
     clearTimeout(this.timer);
     this.flushedAt = performance.now();
     const ids = batch.map(({ lease }) => lease);
-    const hasPrincipals =
-      this.replica.machine.level >= since.users && batch.some(({ owner }) => owner.principal !== ANONYMOUS);
+    const hasPrincipals = batch.some(({ owner }) => owner.principal !== ANONYMOUS);
     const principals = hasPrincipals ? batch.map(({ owner }) => owner.principal) : undefined;
     const deadline = performance.now() + limits.keepAliveDeadlineMs;
     // Not canceled when a stream closes, because other streams share the batch.

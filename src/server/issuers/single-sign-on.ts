@@ -13,7 +13,7 @@ import { submitAsMember } from '../../replica/writes/submit.js';
 import { IssuerError, loginRejected } from '../../validation/issuer-error.js';
 import type { Authenticator } from '../auth/authenticator.js';
 import { isSignedWith } from '../auth/jwts.js';
-import { newNonce, signSession } from '../auth/sessions.js';
+import { signSession } from '../auth/sessions.js';
 import type { Issuers } from './issuers.js';
 import { decryptFlow, encryptFlow } from './login-flow.js';
 import type { OAuthClient, Pending, StartedLogin } from './oauth-client.js';
@@ -100,7 +100,7 @@ export class SingleSignOn {
     if (!user?.sso || user.roles.length === 0) throw noRole(current(), person);
     const untilMs = wallNow() + sessionLifetimeOf(current());
     const key = await this.authenticator.signingKey();
-    const session = signSession({ principal: user.sso.id, untilMs, endsStreams: true }, key, newNonce());
+    const session = signSession({ principal: user.sso.id, untilMs, endsStreams: true }, key);
     return { user, session, expiresAtMs: untilMs };
   }
 

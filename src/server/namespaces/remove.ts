@@ -1,7 +1,6 @@
 /** Removes a namespace, in commands of bounded size. */
 import { interruptedRemoval } from '../../base/documents/interrupted-removal.js';
 import { QuorateError } from '../../base/errors.js';
-import { since } from '../../base/levels.js';
 import { limits } from '../../base/limits.js';
 import type { RemoveNamespaceCommand } from '../../core/machine/commands/remove-namespace.js';
 import { asError } from '../../core/machine/failure.js';
@@ -9,7 +8,7 @@ import { hasRecords, quotasOfNamespace } from '../../core/machine/namespaces/con
 import type { StateMachine } from '../../core/machine/state-machine.js';
 import { type DocumentName, fullName } from '../../core/model/config-keys.js';
 import type { NamespaceContents } from '../../wire/http/namespaces.js';
-import { execute, readBarrier, waitUntilSupported } from '../call/async-call.js';
+import { execute, readBarrier } from '../call/async-call.js';
 import type { Call } from '../call/call.js';
 import { checkRemovable } from './obstacles.js';
 import { type Survey, surveyNamespace } from './survey.js';
@@ -20,7 +19,6 @@ export async function removeNamespace<Res>(
   namespace: string,
   dryRun: boolean,
 ): Promise<NamespaceContents & { readonly more: boolean }> {
-  await waitUntilSupported(call, 'removeNamespace');
   await readBarrier(call);
   const survey = await surveyNamespace(call, namespace);
   const total = survey.histories.size;
@@ -28,7 +26,8 @@ export async function removeNamespace<Res>(
     throw thrown instanceof QuorateError ? withRemaining(thrown, total) : thrown;
   });
   const contents = contentsOf(call.machine, namespace, survey);
-  if (dryRun || !(contents.exists || hasPast(call.machine, namespace))) return { ...contents, more: false };
+  // Instances that came and went leave nothing stored, but the next owner of the name must not see them either.
+  if (dryRun || !(contents.exists || call.machine.changeLog.hasPast(namespace))) return { ...contents, more: false };
 
   call.caller.groupWrites();
   let [steps, erased] = [0, 0];
@@ -54,11 +53,6 @@ export async function removeNamespace<Res>(
   await run({ documents: last, finish });
   while (hasRecords(call.machine.usage, namespace)) await run({ documents: [], finish });
   return { ...contents, more };
-}
-
-/** Instances that came and went leave nothing stored, but the next owner of the name must not see them either. */
-function hasPast({ level, changeLog }: StateMachine, namespace: string): boolean {
-  return level >= since.namespaceHandover && changeLog.hasPast(namespace);
 }
 
 /** From this count, a client can tell how far its earlier requests got, even one that had no response. */

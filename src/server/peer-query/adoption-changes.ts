@@ -34,12 +34,9 @@ export class AdoptionChanges {
     this.querier = new PeerQuerier(replica, 'adoptionChange', limits.adoptionHoldMs + limits.peerQueryMs);
   }
 
-  /**
-   * Resolves once any member may have something new to report. Resolves immediately if a member sent no tag, because
-   * version 0.2.0 and older must be polled.
-   */
+  /** Resolves once any member may have something new to report. */
   next(responses: ReadonlyMap<string, { readonly tag?: string }>): Promise<unknown> {
-    if (responses.size === 0 || [...responses.values()].some(({ tag }) => tag === undefined)) return Promise.resolve();
+    if (responses.size === 0) return Promise.resolve();
     for (const [member, { tag = '' }] of responses) {
       if (this.open.has(member)) continue;
       const poll = this.querier.queryEach((name) => (name === member ? { revision: this.revision, tag } : undefined));

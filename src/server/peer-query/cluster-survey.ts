@@ -106,8 +106,7 @@ export class ClusterSurvey {
   }
 
   private unresponsiveMember(member: MemberInfo, atMs: number): Member {
-    const { peerQueries } = this.replica;
-    const { connection, lostAtMs } = peerQueries.linkTo(member.id);
+    const { connection, lostAtMs } = this.replica.peerQueries.linkTo(member.id);
     const known = { ...identityOf(member), behind: 0, connection };
     const before = this.before.find(({ id }) => id === member.id);
     // On a starved host, a query can time out while Raft works. Even this member's own can.

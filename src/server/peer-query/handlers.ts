@@ -38,7 +38,7 @@ export function servePeerQueries(
     places: (query) => localRanks(replica.subscribers.all, query, listedScopes(pollers)),
     candidates: async (query) => {
       const rows = [...localCandidates(replica.subscribers.all, query), ...pollerCandidates(pollers, query)];
-      const exits = candidateExits({ subscriptions: replica.subscribers.all, level: replica.machine.level }, query);
+      const exits = candidateExits(replica.subscribers.all, query);
       return [...(await links.link(rows, query.namespace, replica.machine.revision)), ...exits];
     },
     identities: (query) => localIdentities(replica.subscribers.all, pollers, query),
@@ -49,11 +49,7 @@ export function servePeerQueries(
       const release = replica.machine.releases.get(namespace, id);
       if (!release) return null;
       const rows = [...localWatches(replica.subscribers.all, release, step), ...pollerWatches(pollers, release, step)];
-      const exits = releaseExits(
-        { subscriptions: replica.subscribers.all, level: replica.machine.level },
-        release,
-        step,
-      );
+      const exits = releaseExits(replica.subscribers.all, release, step);
       return [...(await links.link(rows, namespace, id)), ...exits];
     },
     probes: (key) => checks?.lastProbes(key).map((probe) => probe ?? null) ?? [],

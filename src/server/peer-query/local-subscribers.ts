@@ -6,8 +6,8 @@ import type { Replica } from '../../replica/types.js';
 import { hasAcknowledgedRevision, keysOf } from '../../replica/watch/subscribers.js';
 import type { WatchSubject } from '../../replica/watch/subscriptions.js';
 import type { Subscriber } from '../../wire/http/subscribers.js';
-import { adoptionOf, localAdoption, mergeAdoption, watchStates } from '../config/adoption.js';
-import { listedStates, type PollRow } from '../config/polling/latest-polls.js';
+import { localAdoption, watchStates } from '../config/adoption.js';
+import type { PollRow } from '../config/polling/latest-polls.js';
 import { pollerStates } from '../config/polling/poller-rows.js';
 import type { Pollers } from '../config/polling/pollers.js';
 import type { PeerQueries, PeerQueryResults } from './queries.js';
@@ -20,17 +20,13 @@ export function localSubscribers(
   query: PeerQueries['subscribers'],
 ): PeerQueryResults['subscribers'] {
   if (query.kind === 'services') return subscriberList(serviceSubscribers(host, query));
-  const [watching, polling] = [documentSubscribers(host, query), pollingSubscribers(host, pollers, query)];
-  if (query.separatePollers) return { ...subscriberList(watching), pollers: polling };
-  return subscriberList([...watching, ...listedStates(polling)]);
+  return { ...subscriberList(documentSubscribers(host, query)), pollers: pollingSubscribers(host, pollers, query) };
 }
 
 export function memberAdoption(host: Host, pollers: Pollers, query: PeerQueries['uptake']): PeerQueryResults['uptake'] {
   const watching = localAdoption(host, query);
   const polling = pollerStates(host, pollers, query).map(({ poll, state }) => ({ poll, state: state?.consumer }));
-  if (query.separatePollers)
-    return { ...watching, pollers: polling, tag: localAdoptionTag(host, pollers, query.revision) };
-  return mergeAdoption([watching, adoptionOf(listedStates(polling), query)], []);
+  return { ...watching, pollers: polling, tag: localAdoptionTag(host, pollers, query.revision) };
 }
 
 export function subscriberList(all: Subscriber[]): PeerQueryResults['subscribers'] {

@@ -1,7 +1,6 @@
-/** Raises the `masterkey` alarm for members that lack a master key that the cluster's secrets depend on. */
+/** Raises the `masterkey` alarm if this member lacks a master key that the cluster's secrets depend on. */
 import type { Boundary } from '../../base/faults.js';
 import type { Revision } from '../../base/ids.js';
-import { since } from '../../base/levels.js';
 import type { Log } from '../../base/log.js';
 import { isSameMaster, type MasterKeyId } from '../../core/model/secret.js';
 import type { Alarms } from '../../replica/monitor/alarms.js';
@@ -39,23 +38,14 @@ export class MasterKeyMonitor {
   private async check(): Promise<void> {
     const { replica } = this;
     if (!replica.machine.secrets.master) return;
-    // Members of version 0.2.0 do not check their own master key file, so below this feature level each member checks
-    // all members' key files.
-    const checksOthers = replica.machine.level < since.masterKeyAlarm;
-    const { responses } = await this.querier.queryEach((name) =>
-      checksOthers || name === replica.memberName ? null : undefined,
-    );
+    const { memberId: member, memberName } = replica;
+    const { responses } = await this.querier.queryEach((name) => (name === memberName ? null : undefined));
     if (this.isStopped) return;
-    const files = [...responses.values()];
-    if (replica.isCurrent) this.needed = this.neededKeys((key) => files.some((file) => !hasKey(file, key)));
-    const alarms = replica.members.flatMap(({ id, name }) => {
-      const file = responses.get(name);
-      const message = file && describeProblem(name, file, this.needed);
-      if (!message) return [];
-      const known = replica.alarms.find(({ kind, member }) => kind === 'masterkey' && member === id);
-      return { kind: 'masterkey', member: id, since: known?.since ?? Date.now(), message } as const;
-    });
-    this.alarms.set('masterkey', alarms);
+    const file = responses.get(memberName);
+    if (replica.isCurrent) this.needed = this.neededKeys((key) => file !== undefined && !hasKey(file, key));
+    const message = file && describeProblem(memberName, file, this.needed);
+    const since = replica.alarms.find((each) => each.kind === 'masterkey' && each.member === member)?.since;
+    this.alarms.set('masterkey', message ? [{ kind: 'masterkey', member, since: since ?? Date.now(), message }] : []);
   }
 
   /**

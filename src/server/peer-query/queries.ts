@@ -22,10 +22,7 @@ import type { LocalReaders, ReadersQuery } from '../config/readers/local-readers
 import type { Identities, IdentitiesQuery } from '../releases/candidate-list.js';
 import type { Ranks, RanksQuery, WatchRow } from '../releases/consumer-list.js';
 
-/**
- * Asks for polling consumers as separate rows, so that one that polls several members can be counted once. Members of
- * version 0.2.0 do not send this, and get them included in the totals.
- */
+/** Set in queries about documents. Without it, a member of 0.11.0 includes its polling consumers in the totals. */
 export interface SeparatePollers {
   readonly separatePollers?: true;
 }
@@ -36,30 +33,22 @@ export interface PeerQueries {
   subscribers: { kind: WatchSubject['kind']; namespace: string; name: string; revision: number } & SeparatePollers;
   subscriberCounts: null;
   uptake: AdoptionQuery & SeparatePollers;
-  /** A long poll for a change of the tag in an `uptake` result. Only for members that sent a tag. */
+  /** A long poll for a change of the tag in an `uptake` result. */
   adoptionChange: { revision: number; tag: string };
-  /** Requires feature level `readReplicas`. */
   load: null;
   places: RanksQuery;
-  /** Requires feature level `canaryAccuracy`, as does `step` in `releaseWatches`. */
   candidates: RanksQuery;
-  /** Requires feature level `releaseTargets`. */
   identities: IdentitiesQuery;
-  /** Requires feature level `canaryRules`. */
   readers: ReadersQuery;
-  /** Requires feature level `changeLog`. */
   serviceDocuments: ServiceDocumentsQuery;
-  /** Requires feature level `namespaceRemoval`. */
   namespaceConsumers: string;
   releaseWatches: { namespace: string; id: number; step?: number | undefined };
   probes: Key;
   masterKeys: null;
   wallClock: null;
-  /** Requires feature level `quotas`. */
   usage: null;
-  /** Requires feature level `webhooks`. */
   alarms: null;
-  /** The names of client certificates. Requires feature level `expiredCredentials`. */
+  /** The names of client certificates. */
   handshakes: string[];
   audit: { request: ListAuditRequest; scanBytes?: number };
 }
@@ -70,15 +59,14 @@ export interface PeerQueryResults {
     alarms: Cluster['alarms'];
     /** Tags that change whenever a subscriber connects, disconnects or makes progress. */
     subscribersTags: Record<WatchSubject['kind'], string>;
-    /** Omitted by members of version 0.2.0. */
     consulDisabled?: boolean;
-    /** Omitted by members up to version 0.6.0. */
     credentials?: SeenCredentials;
   };
+  /** Polling consumers have separate rows, so that one that polls several members can be counted once. */
   subscribers: Omit<Subscribers, 'silent'> & { pollers?: PollRow<Subscriber>[] };
   /** Counts keyed by `namespace/service`, or by `namespace/` for subscribers to all services of a namespace. */
   subscriberCounts: [string, number][];
-  /** `tag` changes whenever the result may have changed. Members of version 0.2.0 omit it. */
+  /** `tag` changes whenever the result may have changed. */
   uptake: Uptake & { pollers?: PollRow<ConsumerState>[]; tag?: string };
   adoptionChange: true;
   /** `clients` counts connections with open streams. A healthy member can take more clients. */

@@ -66,7 +66,7 @@ export class CanaryAnalyzer {
     const { replica } = this.options;
     const open = replica.machine.releases
       .open()
-      .filter((release) => release.state === 'RUNNING' || hasCurrentRules(replica, release));
+      .filter((release) => release.state === 'RUNNING' || hasCurrentRules(release));
     // A member that leads again has not observed the time in between.
     if (this.leadsSinceMs !== replica.leadsSinceMs) this.analyses.clear();
     this.leadsSinceMs = replica.leadsSinceMs;

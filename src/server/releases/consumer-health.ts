@@ -157,7 +157,7 @@ export function stoppingOf({ health }: Pick<ExaminedConsumer, 'health'>): number
 type Linked = ConsumerInstance & Pick<ReleaseConsumer, 'instances'>;
 
 /** Returns the records of the consumer's registered instances. */
-export function recordsOf(machine: StateMachine, consumer: Linked): KeyVersion[] {
+function recordsOf(machine: StateMachine, consumer: Linked): KeyVersion[] {
   return keysOf(consumer).flatMap((key) => currentVersion(machine, key) ?? []);
 }
 

@@ -75,7 +75,7 @@ export interface Coverage {
 
 export interface Ranks {
   readonly places: number[];
-  /** One instance from each of the consumers' services, used to look up the service's health checks. */
+  /** One instance from each of the consumers' services, which only members of 0.11.0 read. */
   readonly samples: ConsumerInstance[];
 }
 
@@ -126,7 +126,7 @@ export interface ReleaseConsumer extends Pick<Consumer, 'name' | 'service' | 'in
   /** Services that it seems to belong to, although its instance is unknown. */
   readonly services?: readonly string[];
   readonly job?: Job;
-  /** Its counts by report interval, oldest first. Older members send only their sum. */
+  /** Its counts by report interval, oldest first. Omitted in a large fleet. */
   readonly intervals?: readonly CallCounts[] | undefined;
   /** Its requests of the last few minutes, up to its first selection. */
   readonly past?: CallCounts | undefined;
@@ -164,7 +164,7 @@ export interface WatchRow
   readonly ageMs?: number;
   /** True if only the bake time will select it (see bakeOnlyLabel). */
   readonly awaitsBake?: boolean;
-  /** True if it ended before its consumer's suspension had taken effect. Older members send this name. */
+  /** True if it ended before its consumer's suspension had taken effect. */
   readonly isBeforeUndo?: boolean;
   readonly leaving: boolean;
   readonly exit?: ProcessExit;
@@ -330,8 +330,7 @@ export function identityOf(
 }
 
 function clientOf({ name, address, end, subject }: Subscription<WatchedDocuments>, consumer: Consumer) {
-  // Older clients name their watches `{host}:{pid}:{random}:config`.
-  const id = consumer.clientId || (/^[^:]*:\d+(?=:)/.exec(name)?.[0] ?? (name || address));
+  const id = consumer.clientId || name || address;
   const linked = subject.instances?.();
   return {
     processes: end ? [] : [id],

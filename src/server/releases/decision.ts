@@ -108,8 +108,8 @@ export function decide(
   const finding: Finding = isRejected
     ? { verdict: 'BAD', why: quoting(message('canariesRejected', chosen.refused, chosen.consumers), refusal) }
     : attribution.finding
-      ? { verdict: attribution.finding.verdict, why: storedForm(machine.level, attribution.finding) }
-      : findingOf(machine, all, services, { ...obstacles, awaited }, isOverdue(release, last, leastMs));
+      ? { verdict: attribution.finding.verdict, why: storedForm(attribution.finding) }
+      : findingOf(all, services, { ...obstacles, awaited }, isOverdue(release, last, leastMs));
   const { calls, errors } = sumOfCounts(memory.services.map(({ baseline }) => baseline));
   const alreadyFailing = { chosenFailing: processesOf(all.canaries.filter(wasFailing)), restFailing: 0 };
   return {
@@ -165,7 +165,6 @@ export function isOverdue(release: Release, last: AnalysisResult | undefined, le
 }
 
 function findingOf(
-  { level }: StateMachine,
   { canaries }: Cohort,
   services: readonly Assessment[],
   obstacles: Obstacles,
@@ -175,10 +174,10 @@ function findingOf(
   const untried = unnamed
     ? `no run of the ${unnamed} can be a canary, because each has another name: set QUORATE_CONSUMER`
     : '';
-  const unsure = (reason: Explanation): Finding => ({ verdict: 'UNSURE', why: storedForm(level, reason) });
+  const unsure = (reason: Explanation): Finding => ({ verdict: 'UNSURE', why: storedForm(reason) });
   const unverified = ({ why, detail }: Explanation): Finding => ({
     verdict: 'GOOD',
-    why: storedForm(level, { why: `unverified: ${why}`, detail }),
+    why: storedForm({ why: `unverified: ${why}`, detail }),
     unverified: true,
   });
   if (doubt !== '') return unsure({ why: doubt });
@@ -196,7 +195,7 @@ function findingOf(
   const why = evidenceText(services) + (untried && `; ${untried}`);
   const isVerified =
     untried === '' && services.every(({ result }) => result.health === 'healthy' || result.canaries === 0);
-  return isVerified ? { verdict: 'GOOD', why: storedForm(level, { why }) } : unverified({ why });
+  return isVerified ? { verdict: 'GOOD', why: storedForm({ why }) } : unverified({ why });
 }
 
 /** Such as "only health checks passed in prod/pay; requests served in prod/web". */

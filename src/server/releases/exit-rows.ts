@@ -1,5 +1,4 @@
 /** Lists the recent exits of a release's consumers on this member, as rows beside those of their watches. */
-import { since } from '../../base/levels.js';
 import { limits } from '../../base/limits.js';
 import type { Consumer } from '../../core/model/consumer.js';
 import { inAudience, isBakeOnly, type Release } from '../../core/model/releases/release.js';
@@ -9,17 +8,11 @@ import { identityOf, type RanksQuery, ranksIn, type WatchRow } from './consumer-
 import { membership, rankOf, selectedAt } from './rank.js';
 import type { Run } from './runs.js';
 
-export interface ExitSource {
-  readonly subscriptions: Subscriptions;
-  /** The cluster's feature level. An older leader would take these rows for open watches. */
-  readonly level: number;
-}
-
 type History = ExitHistory & { readonly consumer: Consumer };
 
-export function candidateExits(source: ExitSource, { namespace, keys, salt, step }: RanksQuery): WatchRow[] {
-  const nowMs = source.subscriptions.now();
-  return historiesOf(source, namespace, keys).flatMap((history) => {
+export function candidateExits(subscriptions: Subscriptions, { namespace, keys, salt, step }: RanksQuery): WatchRow[] {
+  const nowMs = subscriptions.now();
+  return historiesOf(subscriptions, namespace, keys).flatMap((history) => {
     const { consumer, processes } = history;
     const place = inAudience(step.who, consumer) ? rankOf(salt, consumer, step.by, true) : undefined;
     const runs = processes.map((each) =>
@@ -30,11 +23,11 @@ export function candidateExits(source: ExitSource, { namespace, keys, salt, step
 }
 
 /** @param step see ConsumerSource.followers */
-export function releaseExits(source: ExitSource, release: Release, step: number | undefined): WatchRow[] {
+export function releaseExits(subscriptions: Subscriptions, release: Release, step: number | undefined): WatchRow[] {
   const keys = release.versions.map(({ key }) => key);
-  const histories = historiesOf(source, release.namespace, keys);
+  const histories = historiesOf(subscriptions, release.namespace, keys);
   if (step === undefined || histories.length === 0) return [];
-  const [nowMs, rankInStep] = [source.subscriptions.now(), ranksIn(release, step)];
+  const [nowMs, rankInStep] = [subscriptions.now(), ranksIn(release, step)];
   return histories.map((history) => {
     const { consumer, processes } = history;
     const { enteredAt, removedAt, isWithheld } = membership(release, consumer);
@@ -56,8 +49,7 @@ export function releaseExits(source: ExitSource, release: Release, step: number 
   });
 }
 
-function historiesOf({ subscriptions, level }: ExitSource, namespace: string, keys: readonly string[]): History[] {
-  if (level < since.requestOutcomes) return [];
+function historiesOf(subscriptions: Subscriptions, namespace: string, keys: readonly string[]): History[] {
   const histories = [...subscriptions.exits].flatMap((history) => {
     const { consumer, selects } = history.subject;
     const isConcerned = history.subject.namespace === namespace && keys.some(selects);

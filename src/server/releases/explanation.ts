@@ -1,6 +1,5 @@
 /** Keeps the analysis' own words apart from outside error text, which not every reader of a release may see. */
-import { since } from '../../base/levels.js';
-import { type Message, message, quoting, verbatim } from '../../core/model/messages/message.js';
+import { type Message, message, quoting } from '../../core/model/messages/message.js';
 
 export interface Explanation {
   readonly why: string;
@@ -14,8 +13,8 @@ export function firstOf(candidates: readonly (Explanation | string | undefined)[
   return typeof first === 'string' ? { why: first } : first;
 }
 
-export function storedForm(level: number, { why, detail }: Explanation): Message {
-  const own = level >= since.separateQuotes ? message('finding', why) : verbatim(why);
+export function storedForm({ why, detail }: Explanation): Message {
+  const own = message('finding', why);
   return detail === undefined ? own : quoting(own, detail);
 }
 

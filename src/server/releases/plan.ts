@@ -1,27 +1,22 @@
 /** Selects the canaries for each step of a release from the current consumers. */
-import { hash, randomUUID } from 'node:crypto';
+import { hash } from 'node:crypto';
 import { present } from '../../base/assert.js';
 import { QuorateError } from '../../base/errors.js';
-import { since } from '../../base/levels.js';
 import type { StateMachine } from '../../core/machine/state-machine.js';
 import type { DocumentName } from '../../core/model/config-keys.js';
-import { featureLevelError } from '../../core/model/level-error.js';
 import {
-  attributesUsedBy,
   type CanaryAdmission,
   type CanarySelection,
   currentStep,
-  NAME_ATTRIBUTE,
   NO_RANK,
   type Release,
   type Step,
   slotsOf,
 } from '../../core/model/releases/release.js';
 import { limitFor, type NextStep, type ReleasePlan, type Rollout } from '../../core/model/releases/rollout.js';
-import { type ExaminedConsumer, examineAll, recordsOf } from './consumer-health.js';
+import { type ExaminedConsumer, examineAll } from './consumer-health.js';
 import type { CandidateSource, ConsumerSource, Coverage, ReleaseConsumer } from './consumer-list.js';
 import type { MachineHost } from './in-turns.js';
-import { minStepMs } from './instance-signal.js';
 import { rankOfName } from './rank.js';
 import { type Group, groupsOf, type Rules, select, untriedOf } from './selection.js';
 
@@ -33,7 +28,7 @@ export interface Planned {
   readonly silent: string[];
   /** The documents whose consumers were counted. */
   readonly keys: readonly string[];
-  /** Each step's selection, with any step for the remaining services, assuming that the consumers do not change. Empty below feature level `canaryAccuracy`. */
+  /** Each step's selection, with any step for the remaining services, assuming that the consumers do not change. */
   readonly steps: readonly PlannedStep[];
 }
 
@@ -51,7 +46,7 @@ export interface PlannedStep {
   readonly of: number;
 }
 
-/** @throws QuorateError INVALID_FIELD if a step is too short for a health check to fail; LEVEL_NOT_KNOWN */
+/** @throws QuorateError INVALID_FIELD if a step is too short for a health check to fail */
 export async function planRelease(
   host: MachineHost,
   consumers: CandidateSource,
@@ -59,18 +54,12 @@ export async function planRelease(
   { steps, guard }: Rollout,
 ): Promise<Planned> {
   const { namespace } = present(documents[0], 'a release has at least one document');
-  // Older members do not know the attribute, so members would disagree about who is a canary.
-  if (host.machine.level < since.releaseTargets && steps.flatMap(attributesUsedBy).includes(NAME_ATTRIBUTE))
-    throw featureLevelError();
   const keys = keysWithDependents(host.machine, namespace, documents);
-  if (host.machine.level < since.canaryAccuracy)
-    return planByLimits(host, consumers, namespace, keys, { steps, guard });
   const salt = saltOf(host.machine, namespace, documents);
   const draft = { id: host.machine.revision + 1 };
   const query = async (step: Step) => ({ step, ...(await consumers.candidates({ namespace, keys, salt, step })) });
   const bakeAt = steps.filter(({ bake }) => !bake).length;
-  const mayInsert = guard !== undefined && host.machine.level >= since.canaryRules;
-  const found = await Promise.all((mayInsert ? steps.toSpliced(bakeAt, 0, remainingStep(steps)) : steps).map(query));
+  const found = await Promise.all((guard ? steps.toSpliced(bakeAt, 0, remainingStep(steps)) : steps).map(query));
   const admissions: CanaryAdmission[] = [];
   const planned: PlannedStep[] = [];
   const reached = new Set<string>();
@@ -85,7 +74,7 @@ export async function planRelease(
     if (guard && !step.remainingServices)
       for (const each of examined) checkDuration(step, index, each.services.join(' or '), each.minStepMs);
     const slots = slotsOf({ steps: [...planned.map((each) => each.step), step], admissions }, index);
-    const selection = select(step, groups, slots, rulesFor(host.machine, { guard }, coverage));
+    const selection = select(step, groups, slots, rulesFor({ guard }, coverage));
     admissions.push({ ...selection, step: index, revision: draft.id });
     const pins = new Set(selection.pins?.added);
     const added = followers.filter(
@@ -123,38 +112,13 @@ function saltOf(machine: StateMachine, namespace: string, documents: readonly Do
   return hash('sha256', JSON.stringify([namespace, versions.sort()])).slice(0, 32);
 }
 
-/**
- * Plans a release at feature levels that cannot record individual canaries. Each step then selects the consumers whose
- * hash is below a threshold.
- */
-async function planByLimits(
-  host: MachineHost,
-  consumers: ConsumerSource,
-  namespace: string,
-  keys: readonly string[],
-  rollout: Rollout,
-): Promise<Planned> {
-  const salt = randomUUID();
-  const query = async (step: Step) => ({ step, ...(await consumers.ranks({ namespace, keys, salt, step })) });
-  const found = await Promise.all((rollout.guard ? rollout.steps : rollout.steps.slice(0, 1)).map(query));
-  if (rollout.guard)
-    for (const [i, { step, samples }] of found.entries())
-      for (const sample of samples)
-        for (const record of recordsOf(host.machine, sample))
-          checkDuration(step, i, sample.service, minStepMs(host.machine, record));
-  const { step, places, tooMany, silent } = present(found[0], 'a release has at least one step');
-  const limit = limitFor(step, places, tooMany);
-  const chosen = places.filter((rank) => rank <= limit).length;
-  return { plan: { ...rollout, salt, limit }, chosen, of: places.length, silent, keys, steps: [] };
-}
-
 /** Selects the canaries of the next step. Before the bake time or the promotion, it adds a step for untried services. */
 export async function selectNext(host: MachineHost, consumers: ConsumerSource, release: Release): Promise<NextStep> {
   const { namespace, id, steps, guard: analysis, pinned } = release;
   const index = currentStep(release) + 1;
   const [current, next] = [steps[index - 1], steps[index]];
   const isLast = (!next || next.bake) && !current?.bake && !current?.remainingServices;
-  if (isLast && analysis && pinned && host.machine.level >= since.canaryRules) {
+  if (isLast && analysis && pinned) {
     const { followers, ...coverage } = await consumers.followers(namespace, id, index - 1);
     const examined = await examineAll(host, release, followers);
     const ranked = examined.map((each) => ({ ...each, place: rankOfName(release.salt, each.name) }));
@@ -162,7 +126,7 @@ export async function selectNext(host: MachineHost, consumers: ConsumerSource, r
     const inserted = sizedFor(remainingStep(steps), groups);
     if (inserted) {
       const slots = slotsOf({ ...release, steps: steps.toSpliced(index, 0, inserted) }, index);
-      return { ...select(inserted, groups, slots, rulesFor(host.machine, release, coverage)), inserted };
+      return { ...select(inserted, groups, slots, rulesFor(release, coverage)), inserted };
     }
   }
   return selectStep(host, consumers, release, index);
@@ -196,13 +160,12 @@ export async function selectStep(
   }
   const { followers, ...coverage } = await consumers.followers(namespace, id, index);
   const groups = groupsOf(await examineAll(host, release, followers), step);
-  return select(step, groups, slotsOf(release, index), rulesFor(host.machine, release, coverage));
+  return select(step, groups, slotsOf(release, index), rulesFor(release, coverage));
 }
 
-export function rulesFor({ level }: StateMachine, { guard }: Pick<Rollout, 'guard'>, coverage: Coverage): Rules {
-  const keepsSlots = level >= since.canaryRules;
+export function rulesFor({ guard }: Pick<Rollout, 'guard'>, coverage: Coverage): Rules {
   const isComplete = !coverage.tooMany && coverage.silent.length === 0;
-  return { isComplete, keepsSlots, isAnalyzed: keepsSlots && guard !== undefined };
+  return { isComplete, isAnalyzed: guard !== undefined };
 }
 
 /** Adds the documents that depend on a layer, because their consumers are affected by it too. */

@@ -1,5 +1,4 @@
 /** The analysis of one open release on the leader. Each round results in at most one command. */
-import { since } from '../../base/levels.js';
 import { limits } from '../../base/limits.js';
 import { MAX_ANALYSIS_GAP_MS } from '../../core/machine/bounds.js';
 import type { ReleaseJudgeCommand } from '../../core/machine/commands/release-judge.js';
@@ -43,9 +42,9 @@ type Refill = CanarySelection & { readonly hasCanaries: boolean };
 /** A paused release can wait for days, so an unchanged result is stored only this often. */
 const pausedIntervalMs = 30_000;
 
-/** Below that level, and for a release that cannot list its canaries, the state machine applies the older rules. */
-export function hasCurrentRules({ machine }: MachineHost, { guard, pinned }: Release): boolean {
-  return machine.level >= since.canaryRules && guard !== undefined && pinned === true;
+/** For a stored release that cannot list its canaries, the state machine applies the older rules. */
+export function hasCurrentRules({ guard, pinned }: Release): boolean {
+  return guard !== undefined && pinned === true;
 }
 
 export class ReleaseAnalysis {
@@ -80,7 +79,7 @@ export class ReleaseAnalysis {
       onlyBakes,
       unnamedJobs: found.unnamedJobs,
     };
-    const attribution = hasCurrentRules(host, release)
+    const attribution = hasCurrentRules(release)
       ? attribute(measured.memory.incident, this.circumstances(release, measured, doubt))
       : undefined;
     const result = attribution
@@ -118,11 +117,7 @@ export class ReleaseAnalysis {
       observations,
       doubt,
       isSuspended: isSuspended(release),
-      hasGivenUp:
-        host.machine.level >= since.requestOutcomes &&
-        release.state === 'WAITING' &&
-        release.byGuard &&
-        !release.awaitsApproval,
+      hasGivenUp: release.state === 'WAITING' && release.byGuard && !release.awaitsApproval,
       attemptMs: clock - memory.attemptedAt,
       mayRetry: !isFrozen && (release.state === 'RUNNING' || release.awaitsApproval === true),
       isFrozen,
@@ -167,7 +162,6 @@ export class ReleaseAnalysis {
     consumers: readonly ExaminedConsumer[],
     doubt: string,
   ): Promise<Refill | undefined> {
-    const { host } = this.context;
     const index = currentStep(release);
     const step = release.steps[index];
     const slots = slotsOf(release, index);
@@ -178,7 +172,7 @@ export class ReleaseAnalysis {
     if (!release.pinned) return hasCanaries && !isEmpty ? undefined : this.higherLimit(release);
     if (hasCanaries && isFull(release) && !step.remainingServices) return undefined;
     const groups = groupsOf(consumers, step);
-    const rules = rulesFor(host.machine, release, found);
+    const rules = rulesFor(release, found);
     if (this.observations.awaitedAbsences().length > 0) {
       const pins = withoutSubstitutes(step, groups, slots, rules);
       return pins && { limit: currentLimit(release), pins, hasCanaries };

@@ -21,11 +21,11 @@ import type { CanaryComparison } from './degradations.js';
 import type { Failure } from './failure.js';
 import { intervalsOf, recentSpans } from './series.js';
 
-/** The counts that a new leader needs. Leaders of older versions read and write the same fields. */
+/** The counts that a new leader needs. They are stored, so the fields keep their names. */
 export interface RequestMemory {
   /** One window of the whole service on the stable version, from the start of the step. */
   readonly baseline: CallCounts & { readonly consumers: number };
-  /** The control group's requests before the step. The oldest leaders did not store them. */
+  /** The control group's requests before the step. Absent in old records. */
   readonly controlBefore?: CallCounts | undefined;
   /** The sums of all windows since the canaries got the release. */
   readonly canaries: CallCounts;

@@ -32,9 +32,7 @@ export interface Group {
 export interface Rules {
   /** False if the consumer list is incomplete, so an absent canary may still be running. */
   readonly isComplete: boolean;
-  /** From feature level `canaryRules` on, a canary that is away keeps the release. */
-  readonly keepsSlots: boolean;
-  /** True if canary analysis runs at that level. */
+  /** True if canary analysis runs. */
   readonly isAnalyzed: boolean;
 }
 
@@ -89,7 +87,6 @@ export function select(step: Step, groups: readonly Group[], slots: CanarySlots,
     if (!admitted && !(failing && isLarge)) limit = Math.min(limit, place - 1);
   const added = chosen.map(({ place }) => place).filter((hash) => !pinned.has(hash) && (hash > limit || !isLarge));
   const gone = rules.isComplete ? absent : [];
-  if (!rules.keepsSlots) return { limit, pins: { added, removed: gone } };
   // A canary that has returned takes its slot back from its substitute.
   const returned = chosen.filter(({ place, admitted }) => admitted && vacated.has(place));
   const substituteOf = ({ service }: Seat) =>

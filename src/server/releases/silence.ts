@@ -1,5 +1,5 @@
 /**
- * Judges canaries that have almost no requests. Their requests may hang, which an older library cannot report, or the release
+ * Judges canaries that have almost no requests. Their requests may hang, which not every program reports, or the release
  * may drive their callers away. But a few callers with long-lived connections also leave instances idle at random.
  */
 import { type CallCounts, sumOfCounts } from '../../base/documents/outcomes.js';

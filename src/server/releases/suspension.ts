@@ -15,7 +15,7 @@ import {
   shutdownOf,
 } from './suspects.js';
 
-/** Observations from around the suspension. Leaders of older versions read and write the same fields. */
+/** Observations from around the suspension. They are stored, so the fields keep their names. */
 export interface Suspension {
   readonly clock: number;
   /** See Experiment.onset. */

@@ -68,7 +68,7 @@ export async function planDocuments<Res>(
 
 /**
  * Finds the groups that would delete an established document despite a freeze or a required release. The state machine
- * rejects these too, but only from feature level 20, and without saying that the document's age is the reason.
+ * rejects these too, but without saying that the document's age is the reason.
  */
 function* lateDeletions(machine: StateMachine, groups: readonly Group[]): Steps<Map<Group, string>> {
   const { rules } = machine;

@@ -1,5 +1,4 @@
 /** Adds the changes that preceded an outage to its event. Only the members know which documents a service reads. */
-import { since } from '../../base/levels.js';
 import { includesNamespace, type Webhook } from '../../core/model/webhook.js';
 import type { CandidateData, QueuedEvent } from '../../core/model/webhook-event.js';
 import type { Replica } from '../../replica/types.js';
@@ -9,12 +8,12 @@ import type { Viewer } from '../changes/visibility.js';
 
 /** Returns the event unchanged if the candidates cannot be found, because the alert matters more. */
 export async function withCandidates(
-  { machine, faults }: Pick<Replica, 'machine' | 'faults'>,
+  { faults }: Pick<Replica, 'faults'>,
   changes: ChangeReader,
   event: QueuedEvent,
   webhook: Webhook,
 ): Promise<QueuedEvent> {
-  if (event.type !== 'service.down' || machine.level < since.changeLog) return event;
+  if (event.type !== 'service.down') return event;
   const { data } = event;
   try {
     const { lists } = await changes.candidates(viewerOf(webhook), [{ ...data, sinceMs: data.downSinceMs }]);

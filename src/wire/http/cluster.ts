@@ -61,9 +61,7 @@ export const Member = z
     readReplica: z.boolean().optional().describe('True for a learner that shares the clients and the health checks.'),
     state: z
       .enum(['upToDate', 'behind', 'silent', 'unknown'])
-      .describe(
-        '`unknown`: the member is connected, but was too busy to respond in time, or cannot be queried until `quorate cluster upgrade`.',
-      ),
+      .describe('`unknown`: the member is connected, but was too busy to respond in time.'),
     behind: count.describe('Committed entries that the member has not applied yet. 0 unless its state is `behind`.'),
     connection: z
       .enum(['open', 'refused', 'none'])

@@ -58,6 +58,6 @@ export const Updates = z.object({
     }),
   ),
   services: z.array(z.object({ name, tag, instances: z.array(BalancedEndpoint).optional(), error })),
-  acceptsOutcomes: z.boolean().optional().describe('Every member accepts `outcomes`. Older ones reject that field.'),
+  acceptsOutcomes: z.boolean().optional().describe('Always true: every member accepts `outcomes`.'),
   staleMs: count.optional().describe('The member is cut off. Its lists are this old, and it sends no documents.'),
 });

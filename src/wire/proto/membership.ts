@@ -26,10 +26,7 @@ interface Members {
 /** The empty membership before the bootstrap. */
 export const noMembers: Members = { voters: [], outgoing: [], learners: [] };
 
-/**
- * Returns the stored list of removed members, which begins with the history ID. Versions before 0.9.0 take that for a
- * member's ID, so they keep it in their state and their snapshots, where they would drop a new field.
- */
+/** Returns the stored list of removed members, which begins with the history ID. */
 export function storedRemoved({ removed = [], historyId }: Members): readonly number[] {
   return historyId === undefined ? removed : [historyId, ...removed];
 }

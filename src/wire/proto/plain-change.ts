@@ -1,5 +1,4 @@
 /** The timeline's messages as plain objects, for the client and the HTTP API. */
-import { roleOf } from '../../base/candidate-roles.js';
 import type * as wire from './gen/quorate.js';
 
 export interface ChangedDocument {
@@ -105,8 +104,7 @@ export function plainChange(message: wire.ChangeEntry): Change {
     ...{ id, revision, atMs, kind, action, namespace, service, instance, release, summary },
     ...{ author, user, automatic, reason, commit, undoable },
     ...{ group, groupSize, commitAuthor, subject, layer, undoneBy, name, override },
-    // Older members do not send it.
-    isUndo: message.isUndo || action === 'rolled_back' || action === 'aborted',
+    isUndo: message.isUndo,
     ...(schema && { schema: { before: schema.before, after: schema.after } }),
     documents: message.documents.map(({ key, version, previousVersion, deleted, secret }) => ({
       key,
@@ -124,8 +122,7 @@ export function plainDegradation(message: wire.Degradation): Degradation {
   const candidates = message.candidates.flatMap(({ relation, role, change: entry }) => {
     if (!entry) return [];
     const change = plainChange(entry);
-    // Older members send no role.
-    return { relation, role: role || roleOf(change, change.atMs > sinceMs), change };
+    return { relation, role, change };
   });
   return { namespace, service, sinceMs, usableBefore, usable, instances, removed, candidates };
 }

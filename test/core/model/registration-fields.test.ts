@@ -2,11 +2,10 @@
 import { describe, expect, test } from 'vitest';
 import type { AllFields } from '../../../src/base/all-fields.js';
 import { type JsonObject, parseObject } from '../../../src/base/json/json-object.js';
-import { KNOWN_LEVEL, since } from '../../../src/base/levels.js';
+import { KNOWN_LEVEL } from '../../../src/base/levels.js';
 import type { AssignedField } from '../../../src/base/registry/assigned-field.js';
 import { healthCheckMessage, healthChecksOf } from '../../../src/client/registry/health-check.js';
 import { withResults } from '../../../src/core/machine/registry/instance-json.js';
-import { checkHealthChecksSupported } from '../../../src/core/model/field-levels.js';
 import { checksWithSecrets, healthCheckJson } from '../../../src/core/model/health-check.js';
 import { checkInstance, instanceJson } from '../../../src/core/model/instance.js';
 import type { KeyVersion } from '../../../src/core/model/key-version.js';
@@ -83,35 +82,30 @@ describe('the fields of a registration', () => {
 describe('the fields of a health check', () => {
   const received = (check: HealthCheckIn) => HealthCheck.decode(HealthCheck.encode(check));
 
-  // For each field, a value other than the default, and the feature level that it needs.
+  // For each field, a value other than the default.
   const tls = {
-    tls: [true, since.tlsChecks],
-    verifyTls: [true, since.checkOptions],
-    serverName: ['compute.test', since.checkOptions],
+    tls: true,
+    verifyTls: true,
+    serverName: 'compute.test',
   } as const;
-  const grpc = { service: ['compute', since.first], ...tls } as const satisfies AllFields<GrpcCheck>;
+  const grpc = { service: 'compute', ...tls } as const satisfies AllFields<GrpcCheck>;
   const http = {
-    path: ['/ready', since.first],
-    method: ['POST', since.checkOptions],
-    headers: [{ host: 'compute.test' }, since.checkOptions],
-    body: ['ping', since.checkOptions],
-    followRedirects: [true, since.checkOptions],
+    path: '/ready',
+    method: 'POST',
+    headers: { host: 'compute.test' },
+    body: 'ping',
+    followRedirects: true,
     ...tls,
   } as const satisfies AllFields<HttpCheck>;
   const common = {
-    port: [81, since.first],
-    intervalMs: [7_000, since.first],
-    timeoutMs: [700, since.first],
-    rise: [7, since.first],
-    fall: [8, since.first],
+    port: 81,
+    intervalMs: 7_000,
+    timeoutMs: 700,
+    rise: 7,
+    fall: 8,
   } as const satisfies AllFields<HealthCheck, 'kind' | 'grpc' | 'http' | 'tcp'>;
 
-  type Table = Readonly<Record<string, readonly [value: unknown, level: number]>>;
-  const valuesOf = (table: Table) =>
-    Object.fromEntries(Object.entries(table).map(([field, [value]]) => [field, value]));
-  const checks = [{ grpc: valuesOf(grpc) }, { http: valuesOf(http) }, { tcp: {} }].map((kind) =>
-    received({ ...kind, ...valuesOf(common) }),
-  );
+  const checks = [{ grpc }, { http }, { tcp: {} }].map((kind) => received({ ...kind, ...common }));
 
   const roundTrips: Record<string, (all: HealthCheck[]) => HealthCheckIn[]> = {
     storage: (all) =>
@@ -125,18 +119,5 @@ describe('the fields of a health check', () => {
 
   test.each(Object.entries(roundTrips))('survive %s', (_name, roundTrip) => {
     expect(roundTrip(checks).map(received)).toEqual(checks);
-  });
-
-  const cases = (table: Table, checkOf: (fields: object) => HealthCheckIn) =>
-    Object.entries(table).map(([field, [value, level]]) => ({ field, level, check: checkOf({ [field]: value }) }));
-
-  test.each([
-    ...cases(grpc, (fields) => ({ grpc: fields })),
-    ...cases(http, (fields) => ({ http: fields })),
-    ...cases(common, (fields) => ({ tcp: {}, ...fields })),
-  ])('$field is accepted from feature level $level on', ({ level, check }) => {
-    const at = (each: number) => () => checkHealthChecksSupported([received(check)], each);
-    expect(at(level)).not.toThrow();
-    if (level > since.first) expect(thrownError(at(level - 1)).reason).toBe('LEVEL_NOT_KNOWN');
   });
 });

@@ -50,17 +50,6 @@ it('notifies an open poll even if the change leads back to its ID', async () => 
   expect([await response, shop.ids.get('application')]).toEqual([['application'], id]);
 });
 
-it('holds the poll of a client with a current ID from 0.3.0, and notifies it of the next change', async () => {
-  const { client, putAt } = await start();
-  const shop = client();
-  await putAt(3_000_000, 'old');
-  shop.ids.set('application', 3_000_000 * 1_024);
-  expect(await shop.poll()).toBe(304);
-  await putAt(afterRestore, 'new');
-  expect([await shop.sync(), await shop.poll()]).toEqual([{ a: 'new' }, 304]);
-  expect(shop.ids.get('application')).toBeLessThan(2 ** 31);
-});
-
 it('selects a canary by label after a restore, and lists it as current only once it has the release', async () => {
   const { client, putAt, config } = await start();
   await putAt(afterRestore, '1');

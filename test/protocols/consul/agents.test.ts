@@ -1,5 +1,4 @@
 import { afterEach, describe, expect, it } from 'vitest';
-import { since } from '../../../src/base/levels.js';
 import { NO_SETTINGS } from '../../../src/core/machine/registry/service-settings.js';
 import { grantText, parseGrant } from '../../../src/core/model/grant-text.js';
 import { instanceKey } from '../../../src/core/model/registry-keys.js';
@@ -12,11 +11,6 @@ const joining = { Key, Address: '192.0.2.1' };
 describe("a member's agent endpoints", () => {
   let consul: ConsulApi;
   afterEach(() => consul.stop());
-
-  it('reject a join below the feature level', async () => {
-    consul = await ConsulApi.start(undefined, since.agents - 1);
-    expect((await consul.put('internal/agent/join/web-1', joining)).text).toContain('quorate cluster upgrade');
-  });
 
   it("accept a node name only with that agent's key", async () => {
     consul = await ConsulApi.start();

@@ -1,21 +1,24 @@
 /** The blocking index moves with the result, and not with compactions. */
 import { expect, it, onTestFinished } from 'vitest';
-import { KNOWN_LEVEL, since } from '../../../src/base/levels.js';
+import { since } from '../../../src/base/levels.js';
 import { silentLog } from '../../../src/base/log.js';
 import { connect } from '../../../src/client/index.js';
 import { mountRoot } from '../../../src/core/model/consul-keys.js';
 import { keysUnder } from '../../../src/protocols/consul/kv/mounts.js';
-import { compact } from '../../core/machine/builders.js';
+import { compact, del, put } from '../../core/machine/builders.js';
+import { FakeReplica } from '../../support/fake-replica.js';
 import { ConsulApi } from './consul-api.js';
 
-async function start(level = KNOWN_LEVEL) {
+async function start(replica?: FakeReplica) {
   const mounts = [
     { prefix: 'config/', namespace: 'prod' },
     { prefix: 'unused/', namespace: 'unused' },
   ];
-  const consul = await ConsulApi.start(silentLog, level, {
-    consul: { datacenter: 'dc1', namespace: 'default', mounts },
-  });
+  const consul = await ConsulApi.start(
+    silentLog,
+    { consul: { datacenter: 'dc1', namespace: 'default', mounts } },
+    replica,
+  );
   const client = connect({ endpoints: `127.0.0.1:${consul.api.server.port}` });
   onTestFinished(async () => {
     await client.close();
@@ -96,13 +99,13 @@ it("a mount's consumer stays up to date with an index from before a compaction",
 });
 
 it('a deletion that was compacted at an earlier feature level still counts', async () => {
-  const { consul, indexOf, churnAndCompact } = await start(since.graveyard - 1);
-  for (const key of ['app/a', 'app/b']) await consul.put(`kv/${key}`, 'v');
-  await consul.delete('kv/app/b');
-  await churnAndCompact();
+  const replica = new FakeReplica({ level: since.graveyard - 1 });
+  for (const command of [put('app/a', 'v'), put('app/b', 'v'), del('app/b'), put('last', 'v'), compact(0)])
+    replica.apply(command);
+  replica.upgrade();
+  const { consul, indexOf, churnAndCompact } = await start(replica);
   const known = await indexOf('kv/app/?recurse');
   expect(known).toBe(consul.api.replica.machine.compactedRevision);
-  consul.api.replica.level = since.graveyard;
   await churnAndCompact();
   expect(await indexOf('kv/app/?recurse')).toBe(known);
 });

@@ -1,9 +1,9 @@
 /** A client for the Consul API of a fake member. */
 
-import { KNOWN_LEVEL } from '../../../src/base/levels.js';
 import type { Log } from '../../../src/base/log.js';
 import type { ApiOptions } from '../../../src/member/api.js';
 import { type Api, startApi } from '../../server/api-client.js';
+import type { FakeReplica } from '../../support/fake-replica.js';
 import { until } from '../../support/until.js';
 
 export interface ConsulResponse {
@@ -20,9 +20,8 @@ export class ConsulApi {
     private readonly headers: Record<string, string> = {},
   ) {}
 
-  static async start(log?: Log, level = KNOWN_LEVEL, options: Partial<ApiOptions> = {}): Promise<ConsulApi> {
-    const api = await startApi(log, options);
-    api.replica.level = level;
+  static async start(log?: Log, options: Partial<ApiOptions> = {}, replica?: FakeReplica): Promise<ConsulApi> {
+    const api = await startApi(log, options, replica);
     api.replica.advance(1);
     return new ConsulApi(api);
   }

@@ -1,12 +1,10 @@
 import { expect, onTestFinished, test } from 'vitest';
-import { KNOWN_LEVEL } from '../../../src/base/levels.js';
 import { silentLog } from '../../../src/base/log.js';
 import { startApi } from '../../server/api-client.js';
 
 test('a catalog that is too large to list fails that request only', async () => {
   const api = await startApi(silentLog, { limits: { watchMemoryBytes: 1024 * 1024 } });
   onTestFinished(() => api.stop());
-  api.replica.level = KNOWN_LEVEL;
   api.replica.advance(1);
   const ask = async (path: string, init?: RequestInit) => {
     const response = await fetch(`http://127.0.0.1:${api.server.port}/v1/${path}`, init);

@@ -1,8 +1,7 @@
-/** Consul writes, both at the current feature level and while 0.2.0 members remain in the cluster. */
+/** Consul writes that span several records. */
 
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { type Key, NO_LEASE } from '../../../src/base/ids.js';
-import { KNOWN_LEVEL, since } from '../../../src/base/levels.js';
 import { prefixRange } from '../../../src/base/ranges.js';
 import { instanceFromVersion } from '../../../src/core/model/instance.js';
 import { healthName } from '../../../src/core/model/instance-status.js';
@@ -15,6 +14,7 @@ import { endSession, sessionIn } from '../../../src/protocols/consul/sessions/se
 import { RecordTxn } from '../../../src/server/call/record-txn.js';
 import { registryService } from '../../../src/wire/proto/gen/quorate.js';
 import type { FakeReplica } from '../../support/fake-replica.js';
+import { overrideLimit } from '../../support/override-limit.js';
 import { until } from '../../support/until.js';
 import { Users } from '../../support/users.js';
 import { ConsulApi } from './consul-api.js';
@@ -23,8 +23,8 @@ let consul: ConsulApi;
 let replica: FakeReplica;
 afterEach(() => consul.stop());
 
-async function start(level: number): Promise<void> {
-  consul = await ConsulApi.start(undefined, level);
+async function start(): Promise<void> {
+  consul = await ConsulApi.start();
   replica = consul.api.replica;
 }
 
@@ -41,10 +41,9 @@ const checksOf = async (service: string) =>
   );
 const txnCheck = (Verb: string, check: object) => [{ Check: { Verb, Check: { Node: 'localhost', ...check } } }];
 
-/** Below level 11, unused leases are revoked just after the response. */
-async function expectLeases(...ttlsMs: number[]): Promise<void> {
+function expectLeases(...ttlsMs: number[]): void {
   const { machine } = replica;
-  await expect.poll(() => machine.leaseIds().map((id) => machine.leaseTimes(id)?.ttlMs)).toEqual(ttlsMs);
+  expect(machine.leaseIds().map((id) => machine.leaseTimes(id)?.ttlMs)).toEqual(ttlsMs);
 }
 
 /** Holds back commands until `meanwhile` has run. */
@@ -60,10 +59,7 @@ async function inFlight<T>(request: () => Promise<T>, meanwhile: () => void): Pr
 function write(plan: (txn: RecordTxn) => void): void {
   const txn = new RecordTxn(replica.machine);
   plan(txn);
-  const command = txn.command(true);
-  if (replica.machine.level < since.registryTxn)
-    for (const grant of command.registry?.grants ?? []) replica.apply({ kind: 'leaseGrant', ...grant });
-  expect(replica.apply(command).result).toMatchObject({ succeeded: true });
+  expect(replica.apply(txn.command(true)).result).toMatchObject({ succeeded: true });
 }
 
 /** Registers as the agent API does for a caller on `node`. */
@@ -74,10 +70,11 @@ function addOn(node: string, id: string, status: 'passing' | 'critical' = 'passi
   write((txn) => registerService(txn, { agent: { node, id, name: 'web' }, port: 80, meta: {} }, [check], options));
 }
 
-// At the older level, because its limit of 1,024 records is quicker to reach.
 describe('more dependent records than one write may change', () => {
   beforeEach(async () => {
-    await start(since.znodes);
+    // A lower limit is quicker to reach.
+    overrideLimit('recordsPerRegistryTxn', 1_024);
+    await start();
     await add('web', ttl('c'));
   });
 
@@ -119,8 +116,8 @@ describe('more dependent records than one write may change', () => {
   });
 });
 
-describe.each([since.znodes, KNOWN_LEVEL])('at feature level %i', (level) => {
-  beforeEach(() => start(level));
+describe('a Consul write', () => {
+  beforeEach(start);
 
   it('a node that one txn deletes and creates again does not inherit its critical check', async () => {
     await add('old');
@@ -158,10 +155,8 @@ describe.each([since.znodes, KNOWN_LEVEL])('at feature level %i', (level) => {
     expect(records('/quorate/mark/')).toHaveLength(1);
   });
 
-  it('sends only commands that the members know', async () => {
+  it('registers an instance without a lease', async () => {
     await add('web', ttl('c'));
-    const carriesInstances = replica.submitted.some((command) => command.kind === 'txn' && command.registry);
-    expect(carriesInstances).toBe(level >= since.registryTxn);
     expect(instances()).toMatchObject([{ service: 'web', address: '127.0.0.1', weight: 100, lease: '' }]);
     expect(healths()).toEqual(['PASSING']);
   });
@@ -196,7 +191,7 @@ describe.each([since.znodes, KNOWN_LEVEL])('at feature level %i', (level) => {
     ])('replaces a TTL of %s with %s', async (first, second, ttlMs) => {
       await register(first);
       await register(second);
-      await expectLeases(ttlMs);
+      expectLeases(ttlMs);
       expect(replica.machine.leaseOf(ttlKey('localhost', 'c'))).toBe(replica.machine.leaseIds()[0]);
     });
 
@@ -205,16 +200,16 @@ describe.each([since.znodes, KNOWN_LEVEL])('at feature level %i', (level) => {
       replica.advance(2_000);
       await register('3s');
       replica.advance(2_000);
-      await expectLeases(3_000);
+      expectLeases(3_000);
     });
   });
 
   it('keeps one lease per TTL check, and none after it is gone', async () => {
     await add('web', ttl('c'));
     for (const verb of ['warn', 'fail', 'pass', 'warn']) await ok(`agent/check/${verb}/c`);
-    await expectLeases(3_600_000);
+    expectLeases(3_600_000);
     await ok('agent/service/deregister/web');
-    await expectLeases();
+    expectLeases();
   });
 
   it.each<[string, unknown?]>([
@@ -313,7 +308,7 @@ describe.each([since.znodes, KNOWN_LEVEL])('at feature level %i', (level) => {
     it('for too many checks or bytes', async () => {
       expect((await register({ Checks: checks(1_500) })).status).toBe(413);
       expect((await register({ Tags: ['x'.repeat(1_000)] })).status).toBe(413);
-      await expectLeases();
+      expectLeases();
     });
 
     it('for a permission that is revoked meanwhile', async () => {
@@ -321,7 +316,7 @@ describe.each([since.znodes, KNOWN_LEVEL])('at feature level %i', (level) => {
       consul = consul.withHeaders({ 'x-consul-token': users.with('service register default/web', 'session').secret });
       const response = await inFlight(register, () => users.revoke('user1', 'service register default/web'));
       expect(response.status).toBe(403);
-      await expectLeases();
+      expectLeases();
     });
 
     it('for the quota', async () => {
@@ -329,13 +324,13 @@ describe.each([since.znodes, KNOWN_LEVEL])('at feature level %i', (level) => {
       replica.quotaBytes = 1;
       expect((await register()).status).not.toBe(200);
       expect((await consul.put('session/create', {})).status).not.toBe(200);
-      await expectLeases();
+      expectLeases();
     });
 
     it('for a conflict', async () => {
       const response = await inFlight(register, () => addOn('localhost', 'web'));
       expect(response.status).toBe(200);
-      await expectLeases(...Array(201).fill(3_600_000));
+      expectLeases(...Array(201).fill(3_600_000));
     });
 
     it('for a txn that is rolled back', async () => {
@@ -351,11 +346,11 @@ describe.each([since.znodes, KNOWN_LEVEL])('at feature level %i', (level) => {
 
   it('keeps only the lock delay of a destroyed session', async () => {
     await ok(`session/destroy/${await consul.session({})}`);
-    await expectLeases();
+    expectLeases();
     const session = await consul.session({ LockDelay: '5s' });
     await ok(`kv/lock?acquire=${session}`);
     await ok(`session/destroy/${session}`);
-    await expectLeases(5_000);
+    expectLeases(5_000);
   });
 
   it('makes the services of a node fail and recover with it', async () => {
@@ -378,7 +373,7 @@ describe.each([since.znodes, KNOWN_LEVEL])('at feature level %i', (level) => {
 
 describe('a write to a node with 600 services', () => {
   beforeEach(async () => {
-    await start(KNOWN_LEVEL);
+    await start();
     for (let n = 0; n < 600; n++) addOn('localhost', `web${n}`);
   });
 
@@ -399,7 +394,7 @@ describe('a write to a node with 600 services', () => {
 });
 
 it('the checks of a service do not let an instance pass whose own check is critical', async () => {
-  await start(KNOWN_LEVEL);
+  await start();
   const putService = (checks: object[]) =>
     consul.api.client.call(registryService.putService, { settings: { namespace: 'default', name: 'web', checks } });
   await putService([{ tcp: {} }]);

@@ -4,7 +4,6 @@
  */
 import { readFileSync } from 'node:fs';
 import { expect, onTestFinished, test } from 'vitest';
-import { KNOWN_LEVEL } from '../../../src/base/levels.js';
 import { silentLog } from '../../../src/base/log.js';
 import { startApi } from '../../server/api-client.js';
 import { authority, credentialsOf, memberTexts } from '../../support/certificates.js';
@@ -19,7 +18,6 @@ test.each(scenarios)('$name', async (scenario) => {
   const tls = { credentials, minVersion: 'TLSv1.2', certificates: 'optional', allowsPlaintext: () => true } as const;
   const { replica, server, stop } = await startApi(silentLog, { tls });
   onTestFinished(stop);
-  replica.level = KNOWN_LEVEL;
   replica.advance(0);
   const address = `127.0.0.1:${server.port}`;
   const played = await play(scenario, { plain: address, secure: address, ca, advance: (ms) => replica.advance(ms) });

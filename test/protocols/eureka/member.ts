@@ -1,5 +1,4 @@
 import { onTestFinished } from 'vitest';
-import { KNOWN_LEVEL } from '../../../src/base/levels.js';
 import { connectWith } from '../../../src/client/client.js';
 import type { InstanceData } from '../../../src/client/index.js';
 import type { ApiOptions } from '../../../src/member/api.js';
@@ -11,7 +10,6 @@ import { Rest } from './rest.js';
 /** Starts an API server that stops after the test. Two servers on one replica act as two members. */
 export async function startMember(options: Partial<ApiOptions> = {}, replica = new FakeReplica()) {
   overrideLimit('eurekaBatchIdleMs', 1);
-  replica.level = KNOWN_LEVEL;
   replica.advance(0);
   const api = await startApi(undefined, options, replica);
   const address = `127.0.0.1:${api.server.port}`;

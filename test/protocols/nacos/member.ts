@@ -1,5 +1,4 @@
 import { onTestFinished } from 'vitest';
-import { KNOWN_LEVEL } from '../../../src/base/levels.js';
 import { connectWith } from '../../../src/client/client.js';
 import type { ApiOptions } from '../../../src/member/api.js';
 import { startApi } from '../../server/api-client.js';
@@ -9,7 +8,6 @@ import { type ClientOptions, NacosClient, nacosHttp } from './client.js';
 
 /** Starts an API server with Nacos' ports that stops after the test. Two servers on one replica act as two members. */
 export async function startMember(options: Partial<ApiOptions> = {}, replica = new FakeReplica()) {
-  replica.level = KNOWN_LEVEL;
   replica.advance(0);
   // The other members of a fake replica never respond.
   Object.assign(replica, { members: replica.members.filter(({ id }) => id === replica.memberId) });

@@ -1,7 +1,6 @@
 /** Behavior that the comments in proto/quorate/v1 describe to the authors of clients. */
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { Code } from '../../../src/base/errors.js';
-import { KNOWN_LEVEL } from '../../../src/base/levels.js';
 import { limits } from '../../../src/base/limits.js';
 import { MAX_RANK } from '../../../src/core/model/releases/release.js';
 import { InstanceStatus } from '../../../src/wire/proto/gen/quorate/v1/InstanceStatus.js';
@@ -22,7 +21,6 @@ let api: Api;
 const open: Opened<unknown>[] = [];
 beforeEach(async () => {
   api = await startApi();
-  api.replica.level = KNOWN_LEVEL;
 });
 afterEach(async () => {
   for (const watch of open.splice(0)) watch.cancel();

@@ -99,7 +99,7 @@ describe('a leadership transfer', () => {
 describe('an upgrade', () => {
   test("returns the cluster's resulting feature level", async () => {
     expect((await api.client.call(clusterService.upgrade, {})).level).toBe(api.replica.machine.level);
-    expect(await api.client.call(status, {})).toMatchObject({ level: 1, knownLevel: KNOWN_LEVEL });
+    expect(await api.client.call(status, {})).toMatchObject({ level: KNOWN_LEVEL, knownLevel: KNOWN_LEVEL });
   });
 
   test('that a member blocks is LEVEL_NOT_KNOWN', async () => {

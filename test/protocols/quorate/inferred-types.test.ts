@@ -1,7 +1,6 @@
 /** A new document gets its content type from its extension, whichever API creates it. */
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import * as z from 'zod';
-import { since } from '../../../src/base/levels.js';
 import { connect, type QuorateClient } from '../../../src/client/index.js';
 import { type Api, startApi } from '../../server/api-client.js';
 import { HttpApi } from '../../support/http-api.js';
@@ -10,18 +9,16 @@ let api: Api;
 let client: QuorateClient;
 const address = () => `127.0.0.1:${api.server.port}`;
 
-async function start(level: number): Promise<void> {
+beforeEach(async () => {
   api = await startApi();
-  Object.assign(api.replica, { level, members: [{ ...api.replica.members[0], clientAddress: address() }] });
+  Object.assign(api.replica, { members: [{ ...api.replica.members[0], clientAddress: address() }] });
   api.replica.advance(1);
   client = connect({ endpoints: address() });
-}
-async function stop(): Promise<void> {
+});
+afterEach(async () => {
   await client.close();
   await api.stop();
-}
-beforeEach(() => start(since.bulkContentTypes));
-afterEach(stop);
+});
 
 const text = '{"limit":1}';
 const typeOf = async (key: string) => (await client.config.get(`ns/${key}`))?.contentType;
@@ -62,11 +59,4 @@ it('bind parses JSON that was put as text', async () => {
   const bound = client.config.bind('ns', { key: 'a.json' }, z.object({ limit: z.number() }));
   await bound.ready();
   expect(bound.current).toEqual({ limit: 1 });
-});
-
-it('a bulk write infers nothing while older members could apply it', async () => {
-  await stop();
-  await start(since.bulkContentTypes - 1);
-  await bulk('a.json');
-  expect(await typeOf('a.json')).toBe('');
 });

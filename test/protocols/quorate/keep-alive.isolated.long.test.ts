@@ -3,7 +3,6 @@ import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { Code, QuorateError } from '../../../src/base/errors.js';
 import type { LeaseId } from '../../../src/base/ids.js';
 import { ANONYMOUS, NO_LEASE } from '../../../src/base/ids.js';
-import { since } from '../../../src/base/levels.js';
 import { limits } from '../../../src/base/limits.js';
 import type { LeaseKeepAliveCommand } from '../../../src/core/machine/commands/lease-keep-alive.js';
 import { Permissions } from '../../../src/core/model/permissions.js';
@@ -67,7 +66,6 @@ describe('over gRPC', () => {
   });
 
   test('notifies an owner whose instance was taken over or removed', async () => {
-    api.replica.level = since.instanceTakeover;
     const instance = { namespace: 'prod', service: 'compute', id: 'c-1' };
     const join = () =>
       api.client.call(registryService.register, { instance: { ...instance, address: '10.0.0.1' }, ttlMs: 5_000 });

@@ -1,7 +1,6 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { Code } from '../../../src/base/errors.js';
 import { NO_LEASE } from '../../../src/base/ids.js';
-import { since } from '../../../src/base/levels.js';
 import { limits } from '../../../src/base/limits.js';
 import { type InstanceIn, registryService } from '../../../src/wire/proto/gen/quorate.js';
 import { type Api, startApi } from '../../server/api-client.js';
@@ -88,7 +87,6 @@ describe('status', () => {
   });
 
   test('set by an operator survives re-registration until an operator clears it', async () => {
-    api.replica.level = since.statusOverrides;
     const { lease } = await registerIt();
     const set = { ...name, reason: 'new kernel', operatorName: 'ann' };
     expect((await api.client.call(setStatus, { ...set, status: 3 })).status).toBe(3);
@@ -113,7 +111,6 @@ describe('status', () => {
   });
 
   test('cannot be set with both a lease and an operator name', async () => {
-    api.replica.level = since.statusOverrides;
     const { lease } = await registerIt();
     await registerIt();
     const both = { ...name, lease, operatorName: 'ann' };

@@ -1,6 +1,5 @@
 /** Tests how a service's routing settings are validated, stored and watched. */
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { since } from '../../../src/base/levels.js';
 import { connectWith } from '../../../src/client/client.js';
 import { ServicePicker } from '../../../src/client/index.js';
 import { actionsOf } from '../../../src/server/audit/actions.js';
@@ -21,14 +20,7 @@ const get = async () => (await api.client.call(getService, name)).settings;
 const none = { hashHeader: '', retry: null, split: [] };
 const split = [{ version: 'v2', percent: 0.07 }];
 
-/** The level takes effect with the next log entry. */
-async function raiseLevel(level: number): Promise<void> {
-  api.replica.level = level;
-  await put({});
-}
-
 test('a put without routing settings preserves them, and an empty message clears them', async () => {
-  await raiseLevel(since.serviceRouting);
   await put({ routing: { hashHeader: 'X-User', retry: {}, split } });
   await put({ policy: 'round_robin' });
   expect(await get()).toMatchObject({
@@ -39,15 +31,8 @@ test('a put without routing settings preserves them, and an empty message clears
   expect((await get())?.routing).toMatchObject(none);
 });
 
-test('routing settings are rejected until all members support them', async () => {
-  await raiseLevel(since.serviceRouting - 1);
-  const failure = await api.client.failure(putService, { settings: { ...name, routing: { split } } });
-  expect(failure).toMatchObject({ reason: 'LEVEL_NOT_KNOWN' });
-  expect((await put({ routing: none })).version).toBe(2);
-});
-
 test('invalid routing settings are rejected', async () => {
-  await raiseLevel(since.serviceRouting);
+  await put({});
   const shares = (...percents: number[]) => ({ split: percents.map((percent, i) => ({ version: `v${i}`, percent })) });
   const invalid: [RoutingIn, string][] = [
     [shares(60, 40.01), 'split'],
@@ -83,7 +68,6 @@ test('the audit log records routing settings, but not checks', () => {
 });
 
 test('a picker applies changed settings without polling', async ({ onTestFinished }) => {
-  await raiseLevel(since.serviceRouting);
   for (const [port, version] of ['v1', 'v1', 'v2'].entries()) {
     const instance = { namespace: 'prod', service: 'web', id: `i${port}`, address: '10.0.0.1', port: port + 1 };
     await api.client.call(register, { instance: { ...instance, version }, ttlMs: 60_000 });

@@ -62,9 +62,12 @@ test('a service reports counts by status and health, ended instances, and when s
   for (const id of ['a', 'b', 'c']) await add(id);
   await api.client.call(setStatus, { namespace: 'prod', service: 'compute', id: 'a', status: 2, reason: 'deploy' });
   expect(await get()).toMatchObject({ statuses: { DRAINING: 1, UP: 2 }, healths: { UNCHECKED: 3 }, ended: 0 });
+  // Self-preservation makes an instance suspect only if it was in service.
+  await put({ guard: { atLeast: 2 } });
+  for (const id of ['b', 'c']) await add(id);
   api.replica.advance(5_001);
   const held = await get();
-  expect(held).toMatchObject({ statuses: { DRAINING: 1, UP: 2 }, healths: { SUSPECT: 3 }, ended: 0 });
+  expect([held.statuses, held.healths, held.ended]).toEqual([{ UP: 2 }, { SUSPECT: 2 }, 0]);
   expect(held.guardingSinceMs).toBeGreaterThan(0);
   await put({ guard: { off: true } });
   expect(await get()).toMatchObject({ statuses: {}, healths: {}, guardingSinceMs: 0 });

@@ -1,5 +1,4 @@
 import { onTestFinished } from 'vitest';
-import { KNOWN_LEVEL } from '../../../src/base/levels.js';
 import { silentLog } from '../../../src/base/log.js';
 import { connectWith } from '../../../src/client/client.js';
 import type { PortTls } from '../../../src/net/tls/port-security.js';
@@ -13,7 +12,6 @@ import { AdsClient, type AdsOptions } from './ads-client.js';
 /** Starts an API server with an xDS port that stops after the test. */
 export async function startMember(tls?: PortTls) {
   const replica = new FakeReplica();
-  replica.level = KNOWN_LEVEL;
   replica.advance(0);
   const address = `127.0.0.1:${await freePort()}`;
   const warnings: string[] = [];

@@ -1,9 +1,9 @@
 /** `zookeeper.discovery`: znodes and service instances are derived from each other. */
 
-import { describe, expect, onTestFinished, test, vi } from 'vitest';
+import { describe, expect, onTestFinished, test } from 'vitest';
 import { present } from '../../../src/base/assert.js';
 import type { MemberId } from '../../../src/base/ids.js';
-import { KNOWN_LEVEL, since } from '../../../src/base/levels.js';
+import { since } from '../../../src/base/levels.js';
 import { silentLog } from '../../../src/base/log.js';
 import type { BasePath } from '../../../src/base/settings/base-paths.js';
 import { currentVersion } from '../../../src/core/machine/kv/range-query.js';
@@ -322,19 +322,15 @@ describe('an instance from another protocol', () => {
   });
 
   test('may have an IPv6 address in brackets, also if it was registered before the feature level', async () => {
-    const replica = new FakeReplica();
-    replica.level = since.bracketedAddresses - 1;
-    replica.advance(0);
-    const api = await startApi(silentLog, {}, replica);
-    onTestFinished(() => api.stop());
-    const client = await Client.open(`127.0.0.1:${api.server.port}`, {}, 0);
+    const replica = new FakeReplica({ level: since.bracketedAddresses - 1 });
     replica.apply(setBasePaths(basePath()));
     const add = (id: string, address: string) => register(replica, { service: 'web', id, address });
     add('plain', '::1');
     add('old', '[::1]');
-    expect(await childrenOf(client)).toEqual(['plain']);
-
-    replica.level = since.bracketedAddresses;
+    replica.upgrade();
+    const api = await startApi(silentLog, {}, replica);
+    onTestFinished(() => api.stop());
+    const client = await Client.open(`127.0.0.1:${api.server.port}`, {}, 0);
     add('new', '[::1]');
     add('no-ipv6', '[web]');
     expect(await childrenOf(client)).toEqual(['new', 'old', 'plain']);
@@ -476,7 +472,6 @@ test('turning the setting on and off converts existing data in batches, and dele
 describe("the members' settings", () => {
   function cluster() {
     const replica = new FakeReplica();
-    replica.level = KNOWN_LEVEL;
     replica.advance(0);
     const warnings: string[] = [];
     const log = { ...silentLog, warn: (_fields: object, message: string) => void warnings.push(message) };
@@ -533,15 +528,5 @@ describe("the members' settings", () => {
     expect(await restart(1, basePath())).toEqual([basePath()]);
     expect((replica.machine.memoryBytes - memoryBytes) / estimate).toBeCloseTo(1, 0);
     expect(await restart(1), 'removing the path from a full cluster').toBeUndefined();
-  });
-
-  test('nothing is written below the feature level', () => {
-    const replica = new FakeReplica();
-    replica.level = since.zookeeperDiscovery - 1;
-    replica.advance(0);
-    const warn = vi.fn();
-    const keeper = new DiscoveryKeeper(replica, [basePath()], { ...silentLog, warn });
-    for (let i = 0; i < 100; i++) keeper.check();
-    expect([replica.submitted, warn.mock.calls.length]).toEqual([[], 1]);
   });
 });

@@ -1,12 +1,10 @@
 import { expect, test } from 'vitest';
-import { since } from '../../../src/base/levels.js';
 import { del, put } from '../../core/machine/builders.js';
 import { FakeReplica } from '../../support/fake-replica.js';
 import { startMember } from './fixture.js';
 
 test('the first session is rejected if indexing the existing keys would use up the quota', async () => {
   const replica = new FakeReplica();
-  replica.level = since.znodes;
   for (let i = 0; i < 1_000; i++) replica.apply(put(`/registry/pods/${i}`, 'v'));
   const { open, warnings } = await startMember({}, replica);
   const { usedBytes } = replica.space;

@@ -3,7 +3,6 @@
 import { existsSync, rmSync } from 'node:fs';
 import { Metadata } from '@grpc/grpc-js';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { KNOWN_LEVEL } from '../../../src/base/levels.js';
 import { silentLog } from '../../../src/base/log.js';
 import { connectWith } from '../../../src/client/client.js';
 import type { AuditSettings } from '../../../src/server/audit/audit.js';
@@ -42,7 +41,7 @@ const rejected = (call: Promise<unknown>) => expect(call).rejects.toThrow();
 
 it("names a release's documents and the reason for a move", async () => {
   const { member, replica, users, as } = await start();
-  Object.assign(replica, { level: KNOWN_LEVEL, members: replica.members.slice(0, 1) });
+  Object.assign(replica, { members: replica.members.slice(0, 1) });
   const { config } = as(users.enable().with('config write prod/*', 'config read prod/*').secret);
   const release = await config.release('prod/web/limit', '1', { manual: true });
   await config.releases.move(release, 'BACK', { comment: 'too slow' });

@@ -1,9 +1,8 @@
-import { expect, it, vi } from 'vitest';
+import { expect, it } from 'vitest';
 import { index } from '../../../src/base/ids.js';
 import { runCli } from '../../cli/run-cli.js';
 import { HttpApi } from '../../support/http-api.js';
 import { startMember } from '../secrets/fixture.js';
-import { everything } from './fixture.js';
 
 async function start() {
   const member = await startMember({ inUse: false });
@@ -13,7 +12,7 @@ async function start() {
   return { ...member, put, ci: member.users.with('config write prod').name };
 }
 
-it('filters by token, also if a member ignores the filter', async () => {
+it('filters by token', async () => {
   const { users, command, http, audited, put, ci } = await start();
   const [deploy, other] = [users.token(ci, 'deploy'), users.token(ci, 'deploy ')];
   await put(deploy, 'a');
@@ -26,9 +25,6 @@ it('filters by token, also if a member ignores the filter', async () => {
   ];
   const entries = await audited.entries({ tokenName: 'deploy' });
   expect(new Set(entries.map(({ token }) => token))).toEqual(new Set(['deploy']));
-  expect(await names()).toEqual([['prod/a'], ['prod/a']]);
-  const list = audited.audit.list.bind(audited.audit);
-  vi.spyOn(audited.audit, 'list').mockImplementation((request) => list({ ...everything, ...request, tokenName: '' }));
   expect(await names()).toEqual([['prod/a'], ['prod/a']]);
   expect(await command(`audit --token-name ${deploy}`)).toMatchObject({
     code: 2,

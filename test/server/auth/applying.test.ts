@@ -39,13 +39,8 @@ const apply = (principal: Principal, command: Command, requestId = '') =>
   );
 const denied = { reason: 'PERMISSION_DENIED' };
 
-it('rejects commands sent before authentication was enabled, and user changes below their feature level', async () => {
+it('rejects commands sent before authentication was enabled', async () => {
   expect(await apply(ANONYMOUS, put('a'))).toMatchObject({ reason: 'LOGIN_REQUIRED' });
-  const old = new FakeReplica();
-  expect(old.apply({ kind: 'changeAuth', change: { action: 'addUser', user: 'ann' } }).result).toMatchObject({
-    reason: 'LEVEL_NOT_KNOWN',
-  });
-  old.hub.close();
 });
 
 it('does not deduplicate a denial, but deduplicates a write whose permission was later revoked', async () => {

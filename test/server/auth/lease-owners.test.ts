@@ -2,7 +2,6 @@
 import { Metadata } from '@grpc/grpc-js';
 import { describe, expect, it } from 'vitest';
 import type { LeaseId } from '../../../src/base/ids.js';
-import { KNOWN_LEVEL, since } from '../../../src/base/levels.js';
 import { int64OfLease } from '../../../src/protocols/etcd/int64.js';
 import { bulkActions } from '../../../src/wire/proto/bulk-fields.js';
 import { kvService, leaseService } from '../../../src/wire/proto/gen/etcd.js';
@@ -15,10 +14,8 @@ import { collect } from '../api-client.js';
 const grants = ['key readwrite *', 'service register default/web', 'session'];
 const web = { namespace: 'default', service: 'web', id: 'a', address: '127.0.0.1', port: 1 };
 
-async function start(level = KNOWN_LEVEL) {
+async function start() {
   const replica = new FakeReplica();
-  // Pins the feature level, which the `Users` helper would raise.
-  Object.defineProperty(replica, 'level', { get: () => level, set: () => {} });
   const member = await startMember({}, replica);
   const { client } = member.api;
   const users = member.users.enable();
@@ -78,28 +75,25 @@ async function start(level = KNOWN_LEVEL) {
 const permissionDenied = { code: 7 };
 const uses = ['revoke', 'keepAlive', 'timeToLive', 'put', 'txn', 'register'] as const;
 
-describe.each([KNOWN_LEVEL, since.znodes])(
-  'at feature level %i, a ZooKeeper session without ephemeral nodes',
-  (level) => {
-    it('is inaccessible to other users', async () => {
-      const { openSession, onlyLease, owner, other, replica } = await start(level);
-      await openSession(owner.token);
-      const id = onlyLease();
-      for (const use of uses) await expect(other[use](id), use).rejects.toMatchObject(permissionDenied);
-      await other.bulkPut(id);
-      expect(await other.list()).toEqual([]);
-      expect(replica.machine.lease(id)?.keys).toEqual([]);
-    });
+describe('a ZooKeeper session without ephemeral nodes', () => {
+  it('is inaccessible to other users', async () => {
+    const { openSession, onlyLease, owner, other, replica } = await start();
+    await openSession(owner.token);
+    const id = onlyLease();
+    for (const use of uses) await expect(other[use](id), use).rejects.toMatchObject(permissionDenied);
+    await other.bulkPut(id);
+    expect(await other.list()).toEqual([]);
+    expect(replica.machine.lease(id)?.keys).toEqual([]);
+  });
 
-    it('can be revoked by an administrator', async () => {
-      const { openSession, onlyLease, owner, root, replica } = await start(level);
-      await openSession(owner.token);
-      expect(await root.list()).toHaveLength(1);
-      await root.revoke(onlyLease());
-      expect(replica.machine.leaseIds()).toEqual([]);
-    });
-  },
-);
+  it('can be revoked by an administrator', async () => {
+    const { openSession, onlyLease, owner, root, replica } = await start();
+    await openSession(owner.token);
+    expect(await root.list()).toHaveLength(1);
+    await root.revoke(onlyLease());
+    expect(replica.machine.leaseIds()).toEqual([]);
+  });
+});
 
 describe('a ZooKeeper session', () => {
   it('is accessible to its user, with any of their tokens', async () => {

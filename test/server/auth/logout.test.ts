@@ -1,8 +1,8 @@
+import { createHmac } from 'node:crypto';
 import { once } from 'node:events';
 import { Metadata } from '@grpc/grpc-js';
 import { describe, expect, it } from 'vitest';
 import type { Principal } from '../../../src/base/ids.js';
-import { KNOWN_LEVEL, since } from '../../../src/base/levels.js';
 import { EndedSessions } from '../../../src/core/machine/auth/ended-sessions.js';
 import { Journal } from '../../../src/core/machine/kv/journal.js';
 import { PasswordHasher } from '../../../src/server/auth/password-hasher.js';
@@ -10,23 +10,18 @@ import { authService, bulkService } from '../../../src/wire/proto/gen/quorate.js
 import { startMember } from '../../protocols/zookeeper/fixture.js';
 import { FakeReplica } from '../../support/fake-replica.js';
 import { HttpApi } from '../../support/http-api.js';
+import { overrideLimit } from '../../support/override-limit.js';
 import { until } from '../../support/until.js';
 
 const hasher = new PasswordHasher(4);
 const invalid = { reason: 'INVALID_TOKEN' };
 
-async function start(level = KNOWN_LEVEL) {
+async function start() {
   const replica = new FakeReplica();
-  // Ignore the level that the fixture sets, because a cluster's level never decreases.
-  Object.defineProperty(replica, 'level', { get: () => level, set: () => {}, configurable: true });
   const { users, address, api } = await startMember({ hasher }, replica);
   users.enable().change({ action: 'addUser', user: 'ann', passwordHash: await hasher.hash('right') });
   const login = async () => (await api.client.call(authService.login, { user: 'ann', password: 'right' })).session;
-  const upgrade = () => {
-    level = KNOWN_LEVEL;
-    replica.advance(0);
-  };
-  return { replica, api, http: new HttpApi(address), login, upgrade };
+  return { replica, api, http: new HttpApi(address), login };
 }
 
 it('ends one session with its streams in every protocol, and leaves the others', async () => {
@@ -51,16 +46,26 @@ it('ends one session with its streams in every protocol, and leaves the others',
   expect(otherEvents.has('end')).toBe(false);
 });
 
-it('ends a session locally below its feature level, and everywhere after the upgrade', async () => {
-  const { http, login, replica, upgrade } = await start(since.logout - 1);
+it('ends a session locally without a quorum, and everywhere once the quorum is back', async () => {
+  const { http, login, replica } = await start();
   const session = await login();
-  expect(session, 'the format that older members read').toMatch(/^qs_\d+\.\d+\.[\w-]{43}$/);
+  overrideLimit('logoutWaitMs', 1);
+  replica.quorum = false;
   expect(await http.as(session).call('DELETE /session', {})).toEqual({ pending: true });
   await expect(http.as(session).call('GET /tokens', {})).rejects.toMatchObject(invalid);
-  expect(replica.submitted).toEqual([]);
-  upgrade();
+  expect(replica.machine.auth.endedSessions.size).toBe(0);
+  replica.quorum = true;
   await until('the logout is committed', () => replica.machine.auth.endedSessions.size === 1);
   await expect(http.as(session).call('GET /tokens', {})).rejects.toMatchObject(invalid);
+});
+
+it('accepts a session token without a nonce, as issued below feature level 14', async () => {
+  const { http, login, replica } = await start();
+  const payload = (await login()).split('.').slice(0, 2).join('.');
+  const signature = createHmac('sha256', replica.machine.auth.signingKey ?? '')
+    .update(payload)
+    .digest('base64url');
+  expect(await http.as(`${payload}.${signature}`).call('GET /session', {})).toMatchObject({ user: 'ann' });
 });
 
 describe('the records of ended sessions', () => {

@@ -2,7 +2,6 @@
 import { Metadata } from '@grpc/grpc-js';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { newTokenSecret, tokenHash } from '../../../src/base/auth/token-secret.js';
-import { KNOWN_LEVEL } from '../../../src/base/levels.js';
 import { authService, type ChangeAuthRequestIn, configService } from '../../../src/wire/proto/gen/quorate.js';
 import type { Method } from '../../../src/wire/proto/schema.js';
 import { type Api, startApi } from '../api-client.js';
@@ -10,7 +9,6 @@ import { type Api, startApi } from '../api-client.js';
 let api: Api;
 beforeEach(async () => {
   api = await startApi();
-  api.replica.level = KNOWN_LEVEL;
   api.replica.advance(0);
 });
 afterEach(() => api.stop());

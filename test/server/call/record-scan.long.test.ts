@@ -1,6 +1,5 @@
 import { expect, it, onTestFinished } from 'vitest';
 import { type Key, NO_LEASE } from '../../../src/base/ids.js';
-import { KNOWN_LEVEL } from '../../../src/base/levels.js';
 import { silentLog } from '../../../src/base/log.js';
 import { currentVersion } from '../../../src/core/machine/kv/range-query.js';
 import { RecordTxn } from '../../../src/server/call/record-txn.js';
@@ -15,7 +14,7 @@ const nodeKey = (name: string) => `/quorate/consul/node/${name}` as Key;
 /** A member whose state holds nodes with `"Address":5`, as 0.2.0 stored them. */
 async function poisoned(...names: string[]) {
   const replica = new FakeReplica();
-  Object.assign(replica, { level: KNOWN_LEVEL, members: replica.members.slice(0, 1) });
+  Object.assign(replica, { members: replica.members.slice(0, 1) });
   replica.advance(0);
   const storeNode = (name: string, address: unknown, meta = {}) => {
     const txn = new RecordTxn(replica.machine);

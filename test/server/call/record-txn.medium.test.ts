@@ -10,7 +10,6 @@ import { startApi } from '../api-client.js';
 it('gives up on a contended write after 15 seconds, and changes nothing', async () => {
   const { replica, server, stop } = await startApi();
   onTestFinished(stop);
-  replica.level = KNOWN_LEVEL;
   replica.advance(0);
   const realNow = performance.now.bind(performance);
   let skippedMs = 0;

@@ -1,7 +1,6 @@
 /** An in-process member whose canary analysis runs only when the test triggers it. */
 
 import { onTestFinished } from 'vitest';
-import { KNOWN_LEVEL } from '../../../src/base/levels.js';
 import { silentLog } from '../../../src/base/log.js';
 import { type ConnectOptions, connect } from '../../../src/client/index.js';
 import type { ApiOptions } from '../../../src/member/api.js';
@@ -11,13 +10,14 @@ import { localWatches } from '../../../src/server/releases/consumer-list.js';
 import { Prometheus } from '../../../src/server/releases/metrics/prometheus.js';
 import { noteMove } from '../../../src/server/releases/notice.js';
 import { runCli } from '../../cli/run-cli.js';
+import type { FakeReplica } from '../../support/fake-replica.js';
 import { until } from '../../support/until.js';
 import { startApi } from '../api-client.js';
 
-export async function startAnalysisApi(level: number = KNOWN_LEVEL, options: Partial<ApiOptions> = {}) {
-  const api = await startApi(silentLog, options);
+export async function startAnalysisApi(options: Partial<ApiOptions> = {}, planted?: FakeReplica) {
+  const api = await startApi(silentLog, options, planted);
   onTestFinished(() => api.stop());
-  const replica = Object.assign(api.replica, { level, leadsSinceMs: 0 });
+  const replica = Object.assign(api.replica, { leadsSinceMs: 0 });
   Object.assign(replica, { members: replica.members.filter(({ id }) => id === replica.memberId) });
   replica.advance(0);
   const endpoint = `127.0.0.1:${api.server.port}`;

@@ -10,20 +10,22 @@ import { isDocumentSubscription } from '../../../src/replica/watch/subscriptions
 import { listCandidates } from '../../../src/server/releases/candidate-list.js';
 import { rankOf } from '../../../src/server/releases/rank.js';
 import { setHealth } from '../../core/machine/builders.js';
-import { move } from '../../core/machine/release-builders.js';
+import { move, step } from '../../core/machine/release-builders.js';
+import type { FakeReplica } from '../../support/fake-replica.js';
 import { HttpApi } from '../../support/http-api.js';
 import { until } from '../../support/until.js';
 import { startAnalysisApi } from './analysis-api.js';
+import { withOldRelease } from './old-release.js';
 
 const name = 'prod/limit';
 const anonymous = { service: '', instance: '', zone: '', version: '', labels: {}, holds: [] };
 const names = (count: number, first = 0) => Array.from({ length: count }, (_, i) => `w${first + i}`);
 
 /** Consumers of one document, whose stable value is 1. */
-async function fleet(level?: number) {
-  const api = await startAnalysisApi(level);
+async function fleet(planted?: FakeReplica) {
+  const api = await startAnalysisApi({}, planted);
   const { config } = api.client();
-  await config.put(name, '1');
+  if (!planted) await config.put(name, '1');
   const watches = () => [...api.replica.subscribers.all].filter(isDocumentSubscription);
   const setHealthOf = (id: string, health: 'PASSING' | 'FAILING') =>
     api.replica.apply(setHealth(id, health, api.replica.machine.leaseOf(instanceKey('prod', 'web', id)) ?? '', 'down'));
@@ -343,15 +345,6 @@ it('lists the candidates of a release with their labels, and selects them by nam
   expect([...new Set(await canaries())]).toEqual(['job', 'prod/api/1']);
 });
 
-it('rejects @name until all members know it', async () => {
-  const { config, replica } = await fleet(since.releaseTargets - 1);
-  const release = (step: object) => config.release(name, '2', { steps: [step], manual: true });
-  for (const step of [{ expressions: ['@name != a'] }, { by: '@name' }])
-    await expect(release(step)).rejects.toMatchObject({ reason: 'LEVEL_NOT_KNOWN' });
-  await release({ expressions: ['name=@name'] });
-  expect(replica.machine.releases.openCount).toBe(1);
-});
-
 it('bounds the list of candidates, and finds the rest with a filter', async () => {
   const rows = names(5_000).map((name, i) => ({
     consumer: { ...anonymous, name, labels: { host: name, [`label${i % 60}`]: 'on' } },
@@ -364,12 +357,10 @@ it('bounds the list of candidates, and finds the rest with a filter', async () =
 });
 
 it('keeps the old rules for a release that began before the upgrade', async () => {
-  const { config, replica, start, quorate, canaries, judgeTimes } = await fleet(since.canaryAccuracy - 1);
+  const planted = withOldRelease(since.canaryAccuracy - 1, 'limit', ['1', '2'], [step({ count: 1, by: 'zone' })]);
+  const { config, replica, start, canaries, judgeTimes } = await fleet(planted);
+  // Under the old rules, "zone" names a label, which these consumers lack.
   await Promise.all(['a', 'b'].map((each) => start({ name: each, zone: each })));
-  const words = ['config', 'release', name, '2', '--to', '1', '--by', 'zone'];
-  expect((await quorate(...words, '--dry-run')).code).not.toBe(0);
-  expect((await quorate(...words)).output).toContain('(waiting for a consumer)');
-  replica.level = since.canaryAccuracy;
   await judgeTimes(3);
   expect(await canaries()).toEqual([]);
   expect(JSON.stringify(replica.machine.releases.open())).not.toContain('pin');

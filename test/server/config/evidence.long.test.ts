@@ -1,6 +1,5 @@
 /** A release advances on evidence, and says so if it has none. */
 import { describe, expect, it } from 'vitest';
-import { since } from '../../../src/base/levels.js';
 import { until } from '../../support/until.js';
 import { startAnalysisApi } from './analysis-api.js';
 import { name, pollingFleet } from './polling-fleet.js';
@@ -191,9 +190,8 @@ describe('bake time', () => {
     expect(await analyzeFor(70)).toMatchObject({ state: 'FOR_ALL' });
   });
 
-  it('needs its feature level, and canary analysis', async () => {
-    const { config } = (await startAnalysisApi(since.releaseEvidence - 1)).client();
-    await expect(config.release(name, 'new', { bakeMs: 60_000 })).rejects.toMatchObject({ reason: 'LEVEL_NOT_KNOWN' });
+  it('needs canary analysis', async () => {
+    const { config } = (await startAnalysisApi()).client();
     await expect(config.release(name, 'new', { bakeMs: 60_000, manual: true })).rejects.toThrow(
       'requires canary analysis',
     );

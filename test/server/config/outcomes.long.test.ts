@@ -3,6 +3,8 @@ import { expect, it } from 'vitest';
 import { requestRows } from '../../../src/base/documents/requests-text.js';
 import { since } from '../../../src/base/levels.js';
 import { isDocumentSubscription } from '../../../src/replica/watch/subscriptions.js';
+import { begin, decision } from '../../core/machine/release-builders.js';
+import { FakeReplica } from '../../support/fake-replica.js';
 import { HttpApi } from '../../support/http-api.js';
 import { startAnalysisApi } from './analysis-api.js';
 
@@ -17,11 +19,9 @@ const poll = (endpoint: string, changes: Partial<typeof outcomes> = {}) =>
     outcomes: { ...outcomes, ...changes },
   });
 
-it('asks for outcomes only once every member accepts them, and adds them up', async () => {
-  const { endpoint, replica } = await startAnalysisApi(since.requestOutcomes - 1);
-  expect(await poll(endpoint)).not.toHaveProperty('acceptsOutcomes');
-  replica.level = since.requestOutcomes;
-  replica.advance(0);
+it('asks for outcomes, and adds them up', async () => {
+  const { endpoint, replica } = await startAnalysisApi();
+  await poll(endpoint);
   expect(await poll(endpoint, { durations: [1, 1, 1] })).toMatchObject({ acceptsOutcomes: true });
   const [subscription] = [...replica.subscribers.all].filter(isDocumentSubscription);
   expect(subscription?.subject.reports?.countsFrom(0, 0).outcomes).toEqual({
@@ -32,11 +32,8 @@ it('asks for outcomes only once every member accepts them, and adds them up', as
   });
 });
 
-it.each([
-  [since.outcomeHistory - 1, {}, {}],
-  [since.outcomeHistory, { step: 1, suspended: false }, { refusedRate: 0.2, hungRate: 0.1, p50Ms: 6, p90Ms: 7 }],
-])("keeps what level %i has of a release's steps and outcomes in its history", async (level, phase, measures) => {
-  const { endpoint, client, judge } = await startAnalysisApi(level);
+it("keeps a release's steps and outcomes in its history", async () => {
+  const { endpoint, client, judge } = await startAnalysisApi();
   const { config } = client();
   await config.put('prod/limit', '1');
   await poll(endpoint);
@@ -47,9 +44,28 @@ it.each([
     {
       atMs: expect.any(Number),
       canaries: { consumers: 0, failing: 0 },
-      control: { consumers: 1, failing: 0, errorRate: 0.2, ...measures },
+      control: { consumers: 1, failing: 0, errorRate: 0.2, refusedRate: 0.2, hungRate: 0.1, p50Ms: 6, p90Ms: 7 },
       values: [],
-      ...phase,
+      step: 1,
+      suspended: false,
+    },
+  ]);
+});
+
+it('reads a history whose samples were stored without steps and outcomes', async () => {
+  const planted = new FakeReplica({ level: since.outcomeHistory - 1 });
+  const { revision: id } = planted.apply(begin({ limit: '1' }));
+  const { movedAt } = planted.machine.releases.get('prod', id) ?? expect.unreachable();
+  const result = decision(undefined, 'GOOD');
+  planted.apply({ kind: 'releaseJudge', namespace: 'prod', id, movedAt, round: 0, decision: result });
+  planted.upgrade();
+  const { config } = (await startAnalysisApi({}, planted)).client();
+  expect((await config.releases.get({ namespace: 'prod', id })).judgement?.history).toEqual([
+    {
+      atMs: expect.any(Number),
+      canaries: { consumers: 1, failing: 0 },
+      control: { consumers: 3, failing: 0 },
+      values: [],
     },
   ]);
 });

@@ -22,7 +22,7 @@ export async function pollingFleet({
   identityOf,
   ...options
 }: FleetOptions = {}) {
-  const api = await startAnalysisApi(undefined, options);
+  const api = await startAnalysisApi(options);
   const { replica } = api;
   const { config, registry } = api.client();
   await config.put(name, 'old');

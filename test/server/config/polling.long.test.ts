@@ -5,22 +5,24 @@ import { since } from '../../../src/base/levels.js';
 import { limits } from '../../../src/base/limits.js';
 import { silentLog } from '../../../src/base/log.js';
 import { type PollCall, Pollers } from '../../../src/server/config/polling/pollers.js';
-import { PeerQuerier } from '../../../src/server/peer-query/peer-querier.js';
+import { step } from '../../core/machine/release-builders.js';
+import type { FakeReplica } from '../../support/fake-replica.js';
 import { HttpApi } from '../../support/http-api.js';
 import { overrideLimit } from '../../support/override-limit.js';
 import { until } from '../../support/until.js';
 import { startAnalysisApi } from './analysis-api.js';
 import { HttpConsumer } from './http-consumer.js';
+import { withOldRelease } from './old-release.js';
 
 const name = 'prod/limit';
 const wait = { wait: '1m' };
 const oneStep = { steps: [{ count: 1, forMs: 20_000 }] };
 
 /** Three consumers of one document, whose stable value is 1. */
-async function fleet(level?: number) {
-  const api = await startAnalysisApi(level);
+async function fleet(planted?: FakeReplica) {
+  const api = await startAnalysisApi({}, planted);
   const { config } = api.client();
-  await config.put(name, '1');
+  if (!planted) await config.put(name, '1');
   const clock = { ms: 0 };
   vi.spyOn(api.replica.subscribers.all, 'now').mockImplementation(() => clock.ms);
   const all = ['a', 'b', 'c'].map((each) => new HttpConsumer(api.endpoint, name, each));
@@ -45,27 +47,31 @@ async function fleet(level?: number) {
   };
 }
 
-it.each([undefined, since.canaryAccuracy - 1])(
-  'wakes only the polls whose version changes, on a step, an abort and a promotion (level %s)',
-  async (level) => {
-    const { config, all, blocked, sync } = await fleet(level);
-    const polls = all.map((each) => each.poll(wait).then(() => each));
-    await blocked(3);
-    const aborted = await config.release(name, '2', { steps: [{ count: 1 }], manual: true });
-    const canary = await Promise.race(polls);
-    expect([aborted.chosen, aborted.of, canary.value, canary.tag]).toEqual([1, 3, '2', '"2"']);
+it('wakes only the polls whose version changes, on a step, an abort and a promotion', async () => {
+  const { config, all, blocked, sync } = await fleet();
+  const polls = all.map((each) => each.poll(wait).then(() => each));
+  await blocked(3);
+  const aborted = await config.release(name, '2', { steps: [{ count: 1 }], manual: true });
+  const canary = await Promise.race(polls);
+  expect([aborted.chosen, aborted.of, canary.value, canary.tag]).toEqual([1, 3, '2', '"2"']);
 
-    const back = canary.poll(wait);
-    await blocked(3);
-    await config.releases.move(aborted, 'BACK');
-    expect([await back, canary.value, canary.tag]).toEqual([200, '1', '"1"']);
+  const back = canary.poll(wait);
+  await blocked(3);
+  await config.releases.move(aborted, 'BACK');
+  expect([await back, canary.value, canary.tag]).toEqual([200, '1', '"1"']);
 
-    await config.releases.move(await config.release(name, '3', { steps: [{ count: 1 }], manual: true }), 'FINISH');
-    await Promise.all(polls);
-    expect(all.filter((each) => each !== canary).map(({ value }) => value)).toEqual(['3', '3']);
-    expect(await sync()).toEqual(['3', '3', '3']);
-  },
-);
+  await config.releases.move(await config.release(name, '3', { steps: [{ count: 1 }], manual: true }), 'FINISH');
+  await Promise.all(polls);
+  expect(all.filter((each) => each !== canary).map(({ value }) => value)).toEqual(['3', '3']);
+  expect(await sync()).toEqual(['3', '3', '3']);
+});
+
+it('selects a polling consumer for a stored release that cannot list its canaries', async () => {
+  const planted = withOldRelease(since.canaryAccuracy - 1, 'limit', ['1', '2'], [step({ count: 1 })]);
+  const { sync, judgeTimes } = await fleet(planted);
+  await judgeTimes(1);
+  expect((await sync()).sort()).toEqual(['1', '1', '2']);
+});
 
 it('selects by the attributes of a JSON identity, and serves the stable version to other readers', async () => {
   const { config, endpoint, sync } = await fleet();
@@ -94,13 +100,6 @@ it('counts a version as applied once the next poll confirms it', async () => {
     'b 2',
     'c 2',
   ]);
-});
-
-it('includes pollers in the totals for a member of version 0.2.0', async () => {
-  const { replica } = await fleet();
-  const query = { documents: [{ namespace: 'prod', key: 'limit' }], revision: replica.machine.revision };
-  const { responses } = await new PeerQuerier(replica, 'uptake').queryAll(query);
-  expect([...responses.values()]).toMatchObject([{ total: 3, current: 3 }]);
 });
 
 it('lists a consumer until its TTL ends or it leaves, and never for HEAD', async () => {

@@ -1,6 +1,5 @@
 /** Who gets a release unwatched, and the protection table. */
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { since } from '../../../src/base/levels.js';
 import type { ConnectOptions, QuorateClient } from '../../../src/client/index.js';
 import { bakeOnlyLabel } from '../../../src/core/model/consumer.js';
 import { failure, inEmptyFolder, manifest, startSite, write } from '../../programs/apply/fixture.js';
@@ -26,8 +25,8 @@ function register({ registry }: QuorateClient, path: string, isChecked = false) 
   );
 }
 
-async function start(level?: number) {
-  const api = await startAnalysisApi(level);
+async function start() {
+  const api = await startAnalysisApi();
   const { config } = api.client({ consumer: false });
   for (const name of ['prod/web/limit', 'prod/pay/limit']) await config.put(name, '1');
   return {
@@ -77,12 +76,6 @@ it('names the readers that a release reaches unwatched', async () => {
     expect(output).toMatch(/2 readers without a consumer identity \(.*127.0.0.1.*\) will get the value unwatched/);
     expect(output).toContain(`1 synced ConfigMap or Secret (${configMap.name})`);
   }
-});
-
-it('previews a release while some members cannot report their readers', async () => {
-  const { config, reader } = await start(since.canaryRules - 1);
-  await reader(false);
-  expect((await config.releases.preview(change)).unwatched).toEqual([]);
 });
 
 it('leads a service from no protection to all of it, one step at a time', async () => {

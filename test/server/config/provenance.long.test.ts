@@ -1,9 +1,12 @@
 /** The history records who really wrote each version, whichever way it was written. */
+
 import { expect, it, onTestFinished } from 'vitest';
 import { since } from '../../../src/base/levels.js';
 import { connectWith } from '../../../src/client/client.js';
 import type { ConfigClient, QuorateClient } from '../../../src/client/index.js';
+import { document, publish, rollback } from '../../core/machine/builders.js';
 import { startMember } from '../../protocols/nacos/member.js';
+import { FakeReplica } from '../../support/fake-replica.js';
 import { Users } from '../../support/users.js';
 import { startApi } from '../api-client.js';
 
@@ -127,15 +130,13 @@ it('rejects a commit that is no hash', async () => {
     await expect(root.put(name, '{}', { commit })).rejects.toMatchObject({ reason: 'INVALID_FIELD' });
 });
 
-it('records nothing new until all members support it', async () => {
-  const api = await startApi();
+it('reads versions that were stored without their provenance', async () => {
+  const replica = new FakeReplica({ level: since.provenance - 1 });
+  replica.apply({ ...publish([document(name, '{}')]), commit: 'a'.repeat(40) });
+  replica.apply(rollback(name, 1));
+  replica.upgrade();
+  const api = await startApi(undefined, {}, replica);
   onTestFinished(() => api.stop());
-  api.replica.level = since.provenance - 1;
-  api.replica.advance(0);
-  const { config } = clientOf([`127.0.0.1:${api.server.port}`]);
-  await config.put(name, '{}', asBob);
-  await config.rollback(name, 1, asBob);
-  expect((await config.history(name)).flatMap((each) => [each.commit, each.rollbackTo])).toEqual(
-    Array(4).fill(undefined),
-  );
+  const history = await clientOf([`127.0.0.1:${api.server.port}`]).config.history(name);
+  expect(history.flatMap((each) => [each.commit, each.rollbackTo])).toEqual(Array(4).fill(undefined));
 });

@@ -4,7 +4,6 @@
  */
 import { Metadata } from '@grpc/grpc-js';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
-import { KNOWN_LEVEL } from '../../../src/base/levels.js';
 import { limits } from '../../../src/base/limits.js';
 import { contentWorker } from '../../../src/server/config/content-worker.js';
 import { kvService } from '../../../src/wire/proto/gen/etcd.js';
@@ -15,7 +14,6 @@ import { type Api, startApi } from '../api-client.js';
 let api: Api;
 beforeEach(async () => {
   api = await startApi();
-  api.replica.level = KNOWN_LEVEL;
 });
 afterEach(() => {
   vi.restoreAllMocks();

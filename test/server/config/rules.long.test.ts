@@ -4,8 +4,11 @@ import { z } from 'zod';
 import { since } from '../../../src/base/levels.js';
 import type { CanaryOptions, Release } from '../../../src/client/index.js';
 import { instanceKey } from '../../../src/core/model/registry-keys.js';
+import { step } from '../../core/machine/release-builders.js';
+import type { FakeReplica } from '../../support/fake-replica.js';
 import { overrideLimit } from '../../support/override-limit.js';
 import { startAnalysisApi } from './analysis-api.js';
+import { withOldRelease } from './old-release.js';
 
 interface Program {
   readonly service: string;
@@ -15,10 +18,10 @@ interface Program {
 }
 
 /** Programs that read the documents `a` and `b`, and fail their checks whenever `fails` says so. */
-async function fleet(sizes: Record<string, number>, fails: (program: Program) => boolean, level?: number) {
-  const api = await startAnalysisApi(level);
+async function fleet(sizes: Record<string, number>, fails: (program: Program) => boolean, planted?: FakeReplica) {
+  const api = await startAnalysisApi({}, planted);
   const { config, registry } = api.client();
-  for (const key of ['a', 'b']) await config.put(`prod/${key}`, 'old');
+  for (const key of planted ? ['b'] : ['a', 'b']) await config.put(`prod/${key}`, 'old');
   const start = async (service: string, id: string) => {
     const checks = [{ kind: 'tcp', intervalMs: 1_000, timeoutMs: 1_000 } as const];
     await registry.grant(
@@ -196,22 +199,20 @@ it.each([
   ['FOR_ALL', false],
 ])('a release that is open during an upgrade ends as %s', async (state, breaksPay) => {
   const fails = ({ service, a }: Program) => breaksPay && service === 'pay' && a === 'new';
-  const { release, runFor, replica } = await fleet({ web: 3, pay: 2 }, fails, since.canaryRules - 1);
-  await expect(release('a', { steps: [{ count: 1, approval: true }] })).rejects.toMatchObject({
-    reason: 'LEVEL_NOT_KNOWN',
-  });
-  const begun = await release('a', { steps: [{ count: 1, forMs: 60_000 }] });
-  expect(await runFor(40, begun)).toMatchObject([{ judgement: { goodMs: 30_000, services: [] } }]);
-  replica.level = since.canaryRules;
-  expect(await runFor(110, begun)).toMatchObject([{ state }]);
+  const planted = withOldRelease(since.canaryRules - 1, 'a', ['old', 'new'], [step({ count: 1, forMs: 60_000 })]);
+  const { config, runFor } = await fleet({ web: 3, pay: 2 }, fails, planted);
+  const begun = (await config.releases.list('prod').next()).value ?? expect.unreachable();
+  expect(await runFor(200, begun)).toMatchObject([{ state }]);
 });
 
 it.each([
   ['TAKEN_BACK', true],
   ['FOR_ALL', false],
-])('a cluster that is not upgraded yet ends a release as %s', async (state, isBad) => {
-  const { release, runFor } = await fleet({ web: 3 }, ({ a }) => isBad && a === 'new', since.canaryRules - 1);
-  expect(await runFor(50, await release('a'))).toMatchObject([{ state }]);
+])('a stored release that cannot list its canaries ends as %s', async (state, isBad) => {
+  const planted = withOldRelease(since.canaryAccuracy - 1, 'a', ['old', 'new'], [step({ count: 1, forMs: 30_000 })]);
+  const { config, runFor } = await fleet({ web: 3 }, ({ a }) => isBad && a === 'new', planted);
+  const begun = (await config.releases.list('prod').next()).value ?? expect.unreachable();
+  expect(await runFor(70, begun)).toMatchObject([{ state }]);
 });
 
 it('a release reaches its bake time although no reader can be a canary before', async () => {
@@ -240,10 +241,7 @@ it("a consumer's error text is a field of its own", async () => {
 });
 
 it('a release tolerates what it names, and what the policies of all its documents do', async () => {
-  const { config, release, replica } = await fleet({}, () => false, since.requestOutcomes - 1);
-  await expect(release('a', { tolerate: ['slowdown'] })).rejects.toMatchObject({ reason: 'LEVEL_NOT_KNOWN' });
-  replica.level = since.requestOutcomes;
-  replica.advance(0);
+  const { config, release, replica } = await fleet({}, () => false);
   await expect(release('a', { tolerate: ['errors'] as never })).rejects.toThrow('refusals or slowdown');
   await config.policies.put('prod/a', { tolerate: ['refusals'] });
   expect(await release('a', { tolerate: ['slowdown'] })).toMatchObject({ tolerate: ['refusals', 'slowdown'] });

@@ -1,6 +1,5 @@
 /** Releases of the namespace prod that go to whole zones: first east, then west. */
 import { expect } from 'vitest';
-import { KNOWN_LEVEL } from '../../../src/base/levels.js';
 import type { Command } from '../../../src/core/machine/commands/all.js';
 import { MAX_RANK } from '../../../src/core/model/releases/release.js';
 import { publish } from '../../core/machine/builders.js';
@@ -18,7 +17,6 @@ function zoneStep(zone: string) {
 /** Each returns its revision. */
 export function zoneReleases(replica: () => FakeReplica) {
   const apply = (command: Command): number => {
-    replica().level = KNOWN_LEVEL;
     const { result, revision } = replica().apply(command);
     expect(result).toMatchObject({ kind: 'configPublish' });
     return revision;

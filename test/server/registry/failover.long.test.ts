@@ -1,7 +1,6 @@
 /** How a member's protocols, metrics and canary analysis treat a service that has remote instances. */
 import { expect, it } from 'vitest';
 import { present } from '../../../src/base/assert.js';
-import { KNOWN_LEVEL } from '../../../src/base/levels.js';
 import { healthCheckFromJson } from '../../../src/core/model/health-check.js';
 import { instanceKey } from '../../../src/core/model/registry-keys.js';
 import { MetricsPage } from '../../../src/net/http/metrics-page.js';
@@ -18,12 +17,6 @@ const localIds = ['127.0.0.1', '127.0.0.2', '127.0.0.3'];
 const remoteIds = ['127.0.1.1', '127.0.1.2'];
 const origin = { kind: 'region', name: 'eu', id: '' };
 const checks = [healthCheckFromJson({ tcp: {} })];
-
-function upgradedReplica(): FakeReplica {
-  const replica = new FakeReplica();
-  replica.level = KNOWN_LEVEL;
-  return replica;
-}
 
 function report(replica: FakeReplica, service: string, instance: string, health: 'PASSING' | 'FAILING'): void {
   const lease = present(replica.machine.leaseOf(instanceKey(namespace, service, instance)), 'it is registered');
@@ -73,7 +66,7 @@ it("keeps requests in the caller's zone, although the other region has a zone of
 });
 
 it('reports the local outage and the failover in metrics', async () => {
-  const replica = upgradedReplica();
+  const replica = new FakeReplica();
   const index = new ServiceIndex(replica);
   for (const service of ['down', 'shared']) {
     startLocal(replica, service);
@@ -93,7 +86,7 @@ it('reports the local outage and the failover in metrics', async () => {
 });
 
 it('judges a service by its local instances in canary analysis', async () => {
-  const replica = upgradedReplica();
+  const replica = new FakeReplica();
   startLocal(replica, 'web', 1_000, 'us.');
   const detectionMs = serviceDetectionMs(replica.machine, 'default/web');
   const since = replica.machine.revision;
@@ -104,7 +97,7 @@ it('judges a service by its local instances in canary analysis', async () => {
 });
 
 it('does not link a consumer to a remote instance that has its address', async () => {
-  const replica = upgradedReplica();
+  const replica = new FakeReplica();
   startLocal(replica, 'web');
   addRemote(replica, 'web', 'eu.');
   const links = new InstanceLinks(replica, new ServiceIndex(replica), []);

@@ -1,7 +1,6 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { expect, it, vi } from 'vitest';
 import type { Key } from '../../../src/base/ids.js';
-import { KNOWN_LEVEL } from '../../../src/base/levels.js';
 import type { Command } from '../../../src/core/machine/commands/all.js';
 import { instanceFromVersion } from '../../../src/core/model/instance.js';
 import type { KeyVersion } from '../../../src/core/model/key-version.js';
@@ -118,7 +117,6 @@ it('withdraws a record from the subscriber that throws on it, and offers it agai
 
 it('reports the deletion of settings, also if it has missed the change', async () => {
   const replica = new FakeReplica();
-  replica.level = KNOWN_LEVEL;
   const mirror = new InstanceMirror(replica);
   for (const namespace of ['a', 'b', 'c']) replica.apply({ ...putService({}), namespace } as Command);
   const configured = new Set<string>();

@@ -31,7 +31,7 @@ it('keeps the series of a large group when one consumer leaves', () => {
   expect(seriesOf(group).update(group.slice(1), 105_000).total.calls).toBe(8 * 130);
 });
 
-it("spreads an older member's sum over the intervals", () => {
+it('spreads a sum without intervals over the intervals', () => {
   expect(callsOf(intervalsOf([member('a'), counts(8)]))).toEqual([12, 13, 13]);
 });
 

@@ -1,6 +1,5 @@
 import { Agent, request } from 'node:http';
 import { onTestFinished } from 'vitest';
-import { KNOWN_LEVEL } from '../../../src/base/levels.js';
 import { connect, type QuotaLimits } from '../../../src/client/index.js';
 import { startMember } from '../../protocols/zookeeper/fixture.js';
 import { FakeReplica } from '../../support/fake-replica.js';
@@ -15,7 +14,6 @@ export interface Reply {
 /** Starts an in-process member with every protocol. */
 export async function startAll() {
   const replica = new FakeReplica();
-  replica.level = KNOWN_LEVEL;
   replica.advance(0);
   // The other members of a fake replica never respond.
   Object.assign(replica, { members: replica.members.filter(({ id }) => id === replica.memberId) });

@@ -1,5 +1,4 @@
 import { beforeEach, describe, expect, it } from 'vitest';
-import { KNOWN_LEVEL } from '../../../src/base/levels.js';
 import type { BacklogView } from '../../../src/core/machine/webhooks/backlogs.js';
 import { type AlarmData, alarmName, type QueuedEvent } from '../../../src/core/model/webhook-event.js';
 import { AlarmReporter } from '../../../src/server/webhooks/alarm-reporter.js';
@@ -16,7 +15,6 @@ describe("the leader's report of alarms", () => {
     // With a fraction, rounding errors would move the exact deadlines below.
     now = Math.ceil(performance.now());
     replica = new FakeReplica();
-    replica.level = KNOWN_LEVEL;
     replica.submit(createWebhook('hook'), '', now + 60_000, () => {});
     reporter = new AlarmReporter({
       replica,

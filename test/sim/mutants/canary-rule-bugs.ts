@@ -30,7 +30,12 @@ export const canaryRuleBugs: readonly Mutant[] = [
     why: 'docs/reference/canary-analysis.md: a canary keeps its slot.',
     edits: [
       { file: `${canary}/observations.ts`, find: 'return isAwaited ? {', replace: 'return false ? {' },
-      { file: `${canary}/selection.ts`, find: 'if (!rules.keepsSlots) return', replace: 'if (true) return' },
+      {
+        file: `${canary}/selection.ts`,
+        find: 'const gone = rules.isComplete ? absent : [];',
+        replace:
+          'const gone = rules.isComplete ? absent : []; if (true) return { limit, pins: { added, removed: gone } };',
+      },
     ],
     seeds: 1500,
     fleet: true,

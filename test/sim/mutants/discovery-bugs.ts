@@ -383,8 +383,13 @@ export const discoveryBugs: readonly Mutant[] = [
     edits: [
       {
         file: 'src/server/registry/checks/health-checks.ts',
-        find: 'if (this.isReady()) return true;',
-        replace: 'if (replica.status().leader !== undefined) return true;',
+        find: 'const mayAct = () => this.isReady();',
+        replace: 'const mayAct = () => replica.status().leader !== undefined;',
+      },
+      {
+        file: 'src/server/registry/checks/health-checks.ts',
+        find: 'isPaused: () => !this.isReady(),',
+        replace: 'isPaused: () => replica.status().leader === undefined,',
       },
     ],
     seeds: 20,

@@ -360,21 +360,15 @@ const certainCases: readonly Case[] = [
     paused(1, 'quorate config resume'),
     { policy: 'requireTraffic', services: [{ ...web, size: 2, traffic: 0 }] },
   ],
-  ['the cluster is upgraded during a good release', promoted(0), { upgradeAtMs: 120_000 }],
-  [
-    'the cluster is upgraded during a suspension',
-    rolledBack(2),
-    { ...harm('fails checks', late), upgradeAtMs: 150_000 },
-  ],
 ];
 
 function scenarioOf([
   title,
   expected,
-  { services = [web], noise = [], changes = [], upgradeAtMs, versions = 1, ...given },
+  { services = [web], noise = [], changes = [], versions = 1, ...given },
 ]: Case): Stored {
   const first = { ...plain, expected, ...given };
-  return { title, services, changes: [first, ...changes], noise, upgradeAtMs, scrapeMs: 15_000, versions, seed: 1 };
+  return { title, services, changes: [first, ...changes], noise, scrapeMs: 15_000, versions, seed: 1 };
 }
 
 /** Includes the rare scenarios that long runs have found. To add one, give a title to the line that `--seed` prints. */

@@ -1,7 +1,7 @@
 /** The production state machine, selection and analysis, on three members that share one copy of the state. */
 import { assert, present } from '../../../src/base/assert.js';
 import { MEMBER } from '../../../src/base/ids.js';
-import { KNOWN_LEVEL, since } from '../../../src/base/levels.js';
+import { KNOWN_LEVEL } from '../../../src/base/levels.js';
 import type { Command } from '../../../src/core/machine/commands/all.js';
 import { defaultRules } from '../../../src/core/model/releases/policy.js';
 import type { Release } from '../../../src/core/model/releases/release.js';
@@ -13,7 +13,7 @@ import {
   localWatches,
   type WatchRow,
 } from '../../../src/server/releases/consumer-list.js';
-import { candidateExits, type ExitSource, releaseExits } from '../../../src/server/releases/exit-rows.js';
+import { candidateExits, releaseExits } from '../../../src/server/releases/exit-rows.js';
 import { mergeWatches } from '../../../src/server/releases/merge-watches.js';
 import type { MetricSource } from '../../../src/server/releases/metrics/prometheus.js';
 import { planRelease, selectNext } from '../../../src/server/releases/plan.js';
@@ -30,16 +30,8 @@ export class Cluster {
   private analyzer: CanaryAnalyzer | undefined;
   private electedAtMs = 0;
 
-  constructor(
-    private readonly prometheus: MetricSource,
-    isUpgraded: boolean,
-  ) {
-    this.driver.level = isUpgraded ? KNOWN_LEVEL : since.requestOutcomes - 1;
-  }
-
-  upgrade(): void {
+  constructor(private readonly prometheus: MetricSource) {
     this.driver.level = KNOWN_LEVEL;
-    this.elect(5_000);
   }
 
   get nowMs(): number {
@@ -118,26 +110,17 @@ export class Cluster {
   readonly consumers: CandidateSource = {
     ranks: () => Promise.reject(new Error('only releases in the older format need ranks')),
     candidates: async (query) =>
-      listOf(
-        this.members.flatMap((each) => [
-          ...localCandidates(each, query),
-          ...candidateExits(this.sourceOf(each), query),
-        ]),
-      ),
+      listOf(this.members.flatMap((each) => [...localCandidates(each, query), ...candidateExits(each, query)])),
     followers: async (_, id, step) =>
       listOf(
         this.members.flatMap((each) => [
           ...localWatches(each, this.release(id), step),
-          ...releaseExits(this.sourceOf(each), this.release(id), step),
+          ...releaseExits(each, this.release(id), step),
         ]),
       ),
   };
 
   private readonly errors: unknown[] = [];
-
-  private sourceOf(subscriptions: Subscriptions): ExitSource {
-    return { subscriptions, level: this.machine.level };
-  }
 
   private newAnalyzer(): CanaryAnalyzer {
     const round = (_: string, work: () => Promise<void>) => work().catch((error) => void this.errors.push(error));

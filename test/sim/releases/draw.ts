@@ -30,10 +30,6 @@ export function drawScenario(seed: number): Scenario {
   const freezeAtMs = Math.max(...changes.map(({ atMs }) => atMs)) + dice.time(5_000, 240_000);
   const freeze = { kind: 'freeze', atMs: freezeAtMs, forMs: dice.time(60_000, 1_200_000) } as const;
   if (dice.chance(0.1)) noise.push(freeze);
-  // Jobs, recycled workers and tolerated degradations need the new feature level.
-  const mayUpgrade =
-    services.every(({ job, recycling, model }) => !job && !recycling && model !== 'worker') &&
-    changes.every(({ tolerate }) => !tolerate);
   return {
     services,
     changes,
@@ -41,7 +37,6 @@ export function drawScenario(seed: number): Scenario {
     scrapeMs: dice.pick([15_000, 60_000]),
     versions: 1 + (seed % 7),
     seed: Math.floor(dice.random() * 2 ** 32),
-    ...(mayUpgrade && dice.chance(0.1) && { upgradeAtMs: warmupMs + dice.time(5_000, spanMs) }),
   };
 }
 

@@ -134,8 +134,6 @@ export interface Scenario {
   readonly versions: number;
   /** Decides the chance events of the run, such as the arrival of requests. */
   readonly seed: number;
-  /** If set, the cluster has the feature level before `requestOutcomes` until then. */
-  readonly upgradeAtMs?: number;
   /** Set by the scorecard, which counts wrong verdicts instead of stopping at them. */
   readonly isUnchecked?: boolean;
 }

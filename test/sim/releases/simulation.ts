@@ -43,7 +43,7 @@ export class FleetSimulation {
     private readonly print?: (line: string) => void,
   ) {
     this.dice = new Dice(seededRandom(scenario.seed));
-    this.cluster = new Cluster(this.prometheus, scenario.upgradeAtMs === undefined);
+    this.cluster = new Cluster(this.prometheus);
   }
 
   async run(): Promise<FleetReport> {
@@ -92,7 +92,7 @@ export class FleetSimulation {
   }
 
   private prepare(): void {
-    const { services, noise, versions, upgradeAtMs, seed } = this.scenario;
+    const { services, noise, versions, seed } = this.scenario;
     const documents = [...new Set(services.flatMap((each) => each.documents))];
     for (let version = 0; version < versions; version++)
       this.cluster.run(publish(changes(Object.fromEntries(documents.map((key) => [key, `stable${version}`])))));
@@ -102,7 +102,6 @@ export class FleetSimulation {
       for (let count = 0; count < size; count++) this.add(service);
     }
     for (const each of noise) this.after(each.atMs, () => this.disturb(each));
-    if (upgradeAtMs !== undefined) this.after(upgradeAtMs, () => this.cluster.upgrade());
     this.prometheus.onViolation = (ids, release) => {
       for (const program of this.programs) if (ids.includes(program.id)) program.show('fails requests', release);
     };

@@ -3,7 +3,6 @@
 import { createHash } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Key } from '../../../base/ids.js';
-import { since } from '../../../base/levels.js';
 import { limits } from '../../../base/limits.js';
 import { lineageHeaders } from '../../../base/lineage.js';
 import { isNodeAddress } from '../../../base/settings/address.js';
@@ -12,7 +11,6 @@ import { wallNow } from '../../../base/wall-clock.js';
 import { currentVersion } from '../../../core/machine/kv/range-query.js';
 import { isProbed, lostSince, nodeKey, nodeRecordOf } from '../../../core/model/agent-record.js';
 import { need } from '../../../core/model/grant.js';
-import { featureLevelError } from '../../../core/model/level-error.js';
 import { parseInstanceKey } from '../../../core/model/registry-keys.js';
 import { checkNodeName } from '../../../core/model/validate.js';
 import { statusOf } from '../../../foreign/consul/definitions.js';
@@ -82,8 +80,7 @@ function onJoin(request: ConsulRequest): void {
   if (key.length < minKeyLength) throw consulError(400, `Key must have at least ${minKeyLength} characters`);
   if (!isNodeAddress(address)) throw consulError(400, 'Invalid node address');
   const sha256 = hashOfKey(key);
-  call.readAt(undefined, ({ level }) => {
-    if (level < since.agents) throw featureLevelError();
+  call.readAt(undefined, () => {
     const plan = (txn: RecordTxn): void => {
       const holder = agentLeaseIn(txn, node);
       // Only a new process may replace a live agent, or two agents with one name would take turns forever.
@@ -103,10 +100,7 @@ function authorizeLeave(request: ConsulRequest): void {
   const { call, clientHost } = request;
   call.require(...(clientHost.hasAgent ? [need.node(clientHost.node)] : []));
   if (!clientHost.hasAgent) throw consulError(404, unsupportedMessage('agent/leave') ?? '');
-  call.readAt(undefined, ({ level }) => {
-    if (level < since.agentLeave) throw featureLevelError();
-    request.done();
-  });
+  call.readAt(undefined, () => request.done());
 }
 
 const leaveBody = struct({ Key: text, KeepLease: flag });
@@ -128,10 +122,7 @@ function onLeave(request: ConsulRequest): void {
     txn.put(stoppedKey(name), '');
     return KeepLease ? [] : withdrawHost(txn, name, now);
   };
-  call.readAt(undefined, ({ level }) => {
-    if (level < since.agentLeave) throw featureLevelError();
-    transact(call, plan, (withdrawn) => replyWhenDrained(request, withdrawn, now));
-  });
+  call.readAt(undefined, () => transact(call, plan, (withdrawn) => replyWhenDrained(request, withdrawn, now)));
 }
 
 /** Responds with the services whose consumers may still send requests when the wait ends. */

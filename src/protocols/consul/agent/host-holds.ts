@@ -1,17 +1,10 @@
 /** Applies each service's self-preservation settings to its instances on lost hosts. */
 
-import { groupBy } from '../../../base/collections/group-by.js';
 import type { Key } from '../../../base/ids.js';
-import { since } from '../../../base/levels.js';
-import { limits } from '../../../base/limits.js';
-import { prefixRange } from '../../../base/ranges.js';
 import { hasRecovered, wouldTrigger } from '../../../base/registry/self-preservation.js';
 import type { OnLostHost } from '../../../core/machine/registry/unrenewed.js';
 import type { StateMachine } from '../../../core/machine/state-machine.js';
-import type { KeyVersion } from '../../../core/model/key-version.js';
-import { parseInstanceKey, REGISTRY_ROOT, serviceOf } from '../../../core/model/registry-keys.js';
-import { conditionAt } from '../../../server/registry/condition-at.js';
-import { recordsIn } from '../catalog/index-records.js';
+import { parseInstanceKey } from '../../../core/model/registry-keys.js';
 
 export interface LostInstance extends OnLostHost {
   /** See AgentRecord. */
@@ -29,25 +22,8 @@ export interface Holds {
  * Returns the instances whose hosts have not renewed since an outage, while their service has a healthy instance on a
  * host that has. This is the rule of core/machine/registry/unrenewed.ts.
  */
-export function replacedAmong(machine: StateMachine, lost: readonly LostInstance[], now: number): Set<Key> {
-  if (machine.level < since.unrenewedHosts) return estimateReplaced(machine, lost, now);
+export function replacedAmong(machine: StateMachine, lost: readonly LostInstance[]): Set<Key> {
   return new Set(machine.replacedOnLostHosts(lost.filter(({ heldUntilMs }) => heldUntilMs !== 0)));
-}
-
-/** Older feature levels do not record which agents expired unrenewed, so this infers it from when they were lost. */
-function estimateReplaced(machine: StateMachine, lost: readonly LostInstance[], now: number): Set<Key> {
-  const { resumption } = machine;
-  if (!resumption || now <= resumption.wallMs) return new Set();
-  const lastExpiryMs = resumption.wallMs + limits.agentLeaseMs;
-  const lostKeys = new Set(lost.map(({ key }) => key));
-  const isRenewed = (version: KeyVersion): boolean =>
-    !lostKeys.has(version.key) &&
-    (now > lastExpiryMs || version.createRevision > resumption.revision) &&
-    conditionAt(machine, version.key) === 'serving';
-  const unrenewed = lost.filter(({ lostAtMs, heldUntilMs }) => heldUntilMs !== 0 && lostAtMs <= lastExpiryMs);
-  const byService = groupBy(unrenewed, ({ key }) => `${REGISTRY_ROOT}${serviceOf(key, REGISTRY_ROOT.length)}/`);
-  const replaced = [...byService].filter(([prefix]) => recordsIn(machine, prefixRange(prefix as Key)).some(isRenewed));
-  return new Set(replaced.flatMap(([, instances]) => instances.map(({ key }) => key)));
 }
 
 /**

@@ -131,7 +131,7 @@ export class LostHosts {
     });
     const lost = hosts.flatMap(({ instances }) => instances);
     const { isPartitioned } = this.replica;
-    const replaced = isPartitioned ? undefined : replacedAmong(machine, lost, now);
+    const replaced = isPartitioned ? undefined : replacedAmong(machine, lost);
     const { changes, isActive } = planHolds(machine, lost, now, isPartitioned, replaced);
     const writes = hosts.flatMap(({ name, lostAtMs, hasLeft, instances }) => {
       if (lostAtMs !== undefined && now - lostAtMs >= limits.lostHostMs)

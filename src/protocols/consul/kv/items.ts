@@ -6,7 +6,6 @@
 
 import { asBuffer } from '../../../base/bytes.js';
 import { type Key, keyBytes, type LeaseId, NO_LEASE } from '../../../base/ids.js';
-import { since } from '../../../base/levels.js';
 import { prefixRange } from '../../../base/ranges.js';
 import { currentVersion, rangeQuery } from '../../../core/machine/kv/range-query.js';
 import type { StateMachine } from '../../../core/machine/state-machine.js';
@@ -187,10 +186,9 @@ export class Items {
     this.changed.set(key, { key, value, flags, lockIndex, session, lease, createIndex, modifyIndex });
     this.txn.put(key, value, lease);
     const record = companionKey(itemRoot, key);
-    // The record expires with its key. At older feature levels, only administrators could then renew the session.
-    const recordLease = this.txn.machine.level >= since.leasedItems ? lease : NO_LEASE;
+    // The record expires with its key.
     if (flags !== '0' || lockIndex > 0)
-      this.txn.put(record, JSON.stringify({ flags, lockIndex } satisfies ItemRecord), recordLease);
+      this.txn.put(record, JSON.stringify({ flags, lockIndex } satisfies ItemRecord), lease);
     else this.txn.delete(record);
   }
 }

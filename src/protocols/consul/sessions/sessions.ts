@@ -6,7 +6,6 @@
 
 import { randomUUID } from 'node:crypto';
 import { type Key, type LeaseId, NO_LEASE, type Principal, UNKNOWN_CALLER } from '../../../base/ids.js';
-import { since } from '../../../base/levels.js';
 import { prefixRange } from '../../../base/ranges.js';
 import { currentVersion } from '../../../core/machine/kv/range-query.js';
 import type { StateMachine } from '../../../core/machine/state-machine.js';
@@ -206,10 +205,7 @@ function dependentSessions(txn: RecordTxn, node: string): readonly SessionRecord
 
 const unindexed = new WeakMap<StateMachine, readonly SessionRecord[]>();
 
-/**
- * Returns the dependent sessions that version 0.2.0 created without an index record. No new ones appear once all
- * members are upgraded, so one scan is enough.
- */
+/** Returns the dependent sessions that 0.2.0 stored without an index record. No new ones appear, so one scan is enough. */
 function unindexedSessions(machine: StateMachine): readonly SessionRecord[] {
   const found =
     unindexed.get(machine) ??
@@ -217,7 +213,7 @@ function unindexedSessions(machine: StateMachine): readonly SessionRecord[] {
       (session) =>
         dependsOnChecks(session) && !currentVersion(machine, `${dependentsOn(session.node).key}${session.id}` as Key),
     );
-  if (machine.level >= since.registryTxn) unindexed.set(machine, found);
+  unindexed.set(machine, found);
   return found;
 }
 

@@ -6,7 +6,6 @@ import { metadataFilter } from '../../../core/model/expression.js';
 import { need } from '../../../core/model/grant.js';
 import type { VersionLabel } from '../../../core/model/publication.js';
 import { NO_RANK, type Release, type Step } from '../../../core/model/releases/release.js';
-import { waitUntilSupported } from '../../../server/call/async-call.js';
 import type { Call } from '../../../server/call/call.js';
 import { publish } from '../../../server/config/publish.js';
 import type { PublishRequest } from '../../../server/config/publish-request.js';
@@ -45,7 +44,6 @@ export async function startBeta<Res>(
   publication: PublishRequest & VersionLabel,
   step: Step,
 ): Promise<void> {
-  await waitUntilSupported(call, 'releaseBegin');
   const { plan } = await planRelease(call, clusterConsumers(call.replica), [name], { steps: [step], guard: undefined });
   const replace = betaOf(call.machine, name) && true;
   await publish(call, { kind: 'releaseBegin', ...publication, replace, plan }, '');

@@ -1,8 +1,4 @@
 /** The routes that create, read, change and delete a service. Hyperf calls them before it registers an instance. */
-import { since } from '../../../base/levels.js';
-import { wallNow } from '../../../base/wall-clock.js';
-import { asError } from '../../../core/machine/failure.js';
-import { freezeError } from '../../../core/machine/gate.js';
 import { need } from '../../../core/model/grant.js';
 import { shown } from '../../../core/model/validate.js';
 import type { RecordTxn } from '../../../server/call/record-txn.js';
@@ -121,10 +117,6 @@ function store(call: HttpCall, txn: RecordTxn, service: ServiceRef, record: Serv
 
 function requireManage(call: HttpCall, { namespace, service }: ServiceRef): void {
   call.require(need.service('manage', namespace, service));
-  // From this level on, the state machine checks the freeze when it applies the txn.
-  if (call.machine.level >= since.fullTimeline) return;
-  const frozen = freezeError({ rules: call.machine.rules, wallMs: wallNow() }, [{ namespace }]);
-  if (frozen) throw asError(frozen);
 }
 
 /** A service also exists while it has instances. */

@@ -2,13 +2,11 @@
 
 import { present } from '../../../base/assert.js';
 import { NO_LEASE } from '../../../base/ids.js';
-import { since } from '../../../base/levels.js';
 import { limits } from '../../../base/limits.js';
 import { need } from '../../../core/model/grant.js';
 import { statusOverrideKey } from '../../../core/model/registry-keys.js';
 import { checkAtMost, shown } from '../../../core/model/validate.js';
 import type { Call } from '../../../server/call/call.js';
-import { atLevel } from '../../../server/call/level.js';
 import { type RecordTxn, transact } from '../../../server/call/record-txn.js';
 import { resultOfWrite } from '../../../server/registry/instance-writes.js';
 import { asCaller, Registrar } from '../../../server/registry/registrar.js';
@@ -132,7 +130,7 @@ export function update<Res>(
     if (changes.weight === undefined && changes.metadata === undefined) finish();
     else transact(call, (txn) => entries.map((entry) => updateRecord(txn, service, entry, changes)), finish);
   };
-  atLevel(call, since.statusOverrides, () => naming.directory.feed.read(call, apply));
+  naming.directory.feed.read(call, apply);
 }
 
 /**

@@ -152,6 +152,5 @@ function awaitAdoption<Res>(
 }
 
 function isSettled({ total, current, refused, silentMembers }: Uptake): boolean {
-  if (current + refused < total) return false;
-  return silentMembers.length === 0;
+  return current + refused >= total && silentMembers.length === 0;
 }

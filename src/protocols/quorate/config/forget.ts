@@ -1,9 +1,7 @@
 import type { ValueCopy } from '../../../base/documents/value-copy.js';
-import { since } from '../../../base/levels.js';
 import { isServed } from '../../../core/machine/commands/config-forget.js';
 import { need } from '../../../core/model/grant.js';
 import { checkConfigKey, checkNamespace, checkNotNegative } from '../../../core/model/validate.js';
-import { atLevel } from '../../../server/call/level.js';
 import { submitAsCaller } from '../../../server/call/submit.js';
 import type { UnaryCall } from '../../../server/call/unary-call.js';
 import { findCopies, type VersionName } from '../../../server/config/copies.js';
@@ -25,17 +23,15 @@ export function onForget({ namespace, key, version }: ForgetRequest, call: Forge
       const copies = all.toSorted((a, b) => Number(a.redacted) - Number(b.redacted)).slice(0, listedCopies);
       return { header, version, copies, unlistedCopies: all.length - copies.length };
     });
-  atLevel(call, since.secrets, () =>
-    call.readAt(undefined, (machine) => {
-      const original = machine.configVersion(namespace, key, version);
-      // The state machine has the error for these.
-      if (!original || original.deleted || isServed(machine, name)) finish([]);
-      else
-        call.inSteps(findCopies(call, original), (copies) =>
-          call.after(redactUnused(call, copies), () => finish(copies)),
-        );
-    }),
-  );
+  call.readAt(undefined, (machine) => {
+    const original = machine.configVersion(namespace, key, version);
+    // The state machine has the error for these.
+    if (!original || original.deleted || isServed(machine, name)) finish([]);
+    else
+      call.inSteps(findCopies(call, original), (copies) =>
+        call.after(redactUnused(call, copies), () => finish(copies)),
+      );
+  });
 }
 
 /** A copy goes before the version that leads to it, so that an interrupted redaction finds the rest when it is repeated. */

@@ -1,5 +1,4 @@
 import { wallNow } from '../../../base/wall-clock.js';
-import { levelOfKind } from '../../../core/machine/commands/all.js';
 import type { DocumentName } from '../../../core/model/config-keys.js';
 import { need } from '../../../core/model/grant.js';
 import {
@@ -10,7 +9,6 @@ import {
   invalidField,
 } from '../../../core/model/validate.js';
 import { headerOf } from '../../../server/call/header.js';
-import { atLevel } from '../../../server/call/level.js';
 import { submitAsCaller } from '../../../server/call/submit.js';
 import type { UnaryCall } from '../../../server/call/unary-call.js';
 import { type PurgeHost, purge } from '../../../server/config/purge.js';
@@ -32,11 +30,9 @@ export function onPurge(request: PurgeRequest, call: UnaryCall<PurgeResponseIn>)
     submit: (command) => submitAsCaller(call, command),
     isCancelled: () => call.over,
   };
-  atLevel(call, levelOfKind('configPurge'), () =>
-    call.readAt(undefined, () =>
-      call.after(purge(host, { selects, deletedByMs, dryRun }), (purged) =>
-        call.reply({ header: headerOf(call.replica, call.revision), ...purged }),
-      ),
+  call.readAt(undefined, () =>
+    call.after(purge(host, { selects, deletedByMs, dryRun }), (purged) =>
+      call.reply({ header: headerOf(call.replica, call.revision), ...purged }),
     ),
   );
 }

@@ -2,7 +2,6 @@
 
 import { asBuffer } from '../../../base/bytes.js';
 import { QuorateError } from '../../../base/errors.js';
-import { since } from '../../../base/levels.js';
 import { limits } from '../../../base/limits.js';
 import { schemaNotFound } from '../../../core/machine/commands/put-schema.js';
 import { asError } from '../../../core/machine/failure.js';
@@ -11,13 +10,11 @@ import { checkPattern, coveredBy, type SchemaName, schemaKey } from '../../../co
 import { need } from '../../../core/model/grant.js';
 import { requiredPermissions, withKeptTypes } from '../../../core/model/publication.js';
 import { checkConfigKey, checkNamespace, checkRequestId } from '../../../core/model/validate.js';
-import { runAsync, waitUntilSupported } from '../../../server/call/async-call.js';
+import { runAsync } from '../../../server/call/async-call.js';
 import { headerOf } from '../../../server/call/header.js';
-import { atLevel } from '../../../server/call/level.js';
 import type { UnaryCall } from '../../../server/call/unary-call.js';
 import { markSecrets } from '../../../server/config/encrypt.js';
 import { mergeAndCheck } from '../../../server/config/merge-and-check.js';
-import { levelToMerge } from '../../../server/config/publish-request.js';
 import { setSchema } from '../../../server/config/set-schema.js';
 import type * as wire from '../../../wire/proto/gen/quorate.js';
 import { publishRequestOf } from './publish.js';
@@ -30,7 +27,6 @@ export function onPutSchema(request: wire.PutSchemaRequest, call: UnaryCall<wire
     throw new QuorateError('SCHEMA_INVALID', `schema size is ${bytes} bytes; the limit is ${limits.schemaBytes}`);
   call.require(coveredBy('write', request));
   runAsync(call, async () => {
-    await waitUntilSupported(call, 'putSchema');
     const revision = await setSchema(call, request);
     call.reply({ header: headerOf(call.replica, revision) });
   });
@@ -74,18 +70,11 @@ export function onListSchemas(request: wire.ListSchemasRequest, call: UnaryCall<
 export function onCheck({ changes }: wire.CheckConfigRequest, call: UnaryCall<wire.CheckConfigResponseIn>): void {
   const requested = publishRequestOf({ changes, preconditions: [] });
   call.require(...requiredPermissions(requested));
-  const check = (): void =>
-    call.readAt(undefined, ({ revision, level }) =>
-      call.after(mergeAndCheck(call, markSecrets(call, withKeptTypes(requested, call.machine).changes)), ({ merged }) =>
-        call.reply({ header: headerOf(call.replica, revision), merged, knowsMergeRules: level >= since.springMerge }),
-      ),
-    );
-  // Require the feature level for the `secret` and `part` fields if the request uses them. Clients take a successful
-  // check as proof that no member will ignore those fields.
-  const usesNewFields = requested.changes.some(
-    ({ content }) => content !== 'delete' && (content.secret || content.part === 'own'),
+  call.readAt(undefined, ({ revision }) =>
+    call.after(mergeAndCheck(call, markSecrets(call, withKeptTypes(requested, call.machine).changes)), ({ merged }) =>
+      call.reply({ header: headerOf(call.replica, revision), merged, knowsMergeRules: true }),
+    ),
   );
-  atLevel(call, usesNewFields ? Math.max(levelToMerge(requested.changes), since.secrets) : since.first, check);
 }
 
 function checkName({ namespace, pattern }: SchemaName): void {

@@ -1,6 +1,5 @@
 /** `quorate.v1.SecretService`. */
 import { QuorateError } from '../../../base/errors.js';
-import { since } from '../../../base/levels.js';
 import { limits } from '../../../base/limits.js';
 import type { SecretKeysCommand } from '../../../core/machine/commands/secret-keys.js';
 import { need } from '../../../core/model/grant.js';
@@ -9,7 +8,6 @@ import { checkNamespace, checkRequestId } from '../../../core/model/validate.js'
 import type { Access } from '../../../server/call/access.js';
 import type { Call } from '../../../server/call/call.js';
 import { headerOf } from '../../../server/call/header.js';
-import { atLevel } from '../../../server/call/level.js';
 import type { UnaryCall } from '../../../server/call/unary-call.js';
 import { nextDataKey } from '../../../server/config/encrypt.js';
 import type { Handlers } from '../../../server/grpc/handlers.js';
@@ -70,7 +68,7 @@ function onRotate({ namespace, requestId }: RotateDataKeyRequest, call: UnaryCal
 
 function asAdministrator<Res>(call: Call<Res>, step: () => void): void {
   call.require(need.admin);
-  call.readAt(undefined, () => atLevel(call, since.secrets, step));
+  call.readAt(undefined, step);
 }
 
 function withKeyFiles(call: StatusCall, step: (files: KeyFiles) => void): void {

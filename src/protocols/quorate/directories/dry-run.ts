@@ -1,8 +1,7 @@
-import { since } from '../../../base/levels.js';
 import { need } from '../../../core/model/grant.js';
 import { permissionsFor } from '../../../core/model/proposal.js';
 import { forceFlagsOf } from '../../../core/model/publication.js';
-import { readBarrier, runAsync, waitForLevel } from '../../../server/call/async-call.js';
+import { readBarrier, runAsync } from '../../../server/call/async-call.js';
 import { headerOf } from '../../../server/call/header.js';
 import type { UnaryCall } from '../../../server/call/unary-call.js';
 import { dryRun } from '../../../server/config/dry-run.js';
@@ -22,7 +21,6 @@ export function onDryRun(request: DirectoryDryRunRequest, call: DryRunCall): voi
   const requested = conditions.length > 0 ? undefined : publishRequestOf({ changes, preconditions: [] });
   call.require(...(requested ? permissionsFor(override ? 'override' : 'write', requested) : [need.admin]));
   runAsync(call, async () => {
-    await waitForLevel(call, since.directories);
     await readBarrier(call);
     await (requested ? checkChanges(call, requested, request) : checkQueries(call.prometheus, conditions));
     call.reply({ header: headerOf(call.replica, call.revision) });

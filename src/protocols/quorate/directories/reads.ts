@@ -1,6 +1,5 @@
 import { RangeSet } from '../../../base/collections/range-set.js';
 import type { Key } from '../../../base/ids.js';
-import { since } from '../../../base/levels.js';
 import { limits } from '../../../base/limits.js';
 import { ABOVE_ALL_KEYS } from '../../../base/ranges.js';
 import { currentVersion } from '../../../core/machine/kv/range-query.js';
@@ -20,7 +19,6 @@ import { SERVICE_ROOT } from '../../../core/model/registry-keys.js';
 import { checkDirectoryName } from '../../../core/model/validate.js';
 import type { Access } from '../../../server/call/access.js';
 import { headerOf } from '../../../server/call/header.js';
-import { atLevel } from '../../../server/call/level.js';
 import type { UnaryCall } from '../../../server/call/unary-call.js';
 import { ownershipKeys } from '../../../server/config/owner.js';
 import { keysBelow, walkKeys } from '../../../server/paging/walk.js';
@@ -55,7 +53,7 @@ export function onGetDirectory(
       call.reply({ ...page, commit, settledRevision, hidden, locked }),
     );
   };
-  atLevel(call, since.directories, () => call.readAt(undefined, read));
+  call.readAt(undefined, read);
 }
 
 export function onListConfigured(

@@ -3,7 +3,6 @@
 import { isCommitHash } from '../../../base/documents/provenance.js';
 import { QuorateError } from '../../../base/errors.js';
 import { type Key, revision } from '../../../base/ids.js';
-import { since } from '../../../base/levels.js';
 import { limits } from '../../../base/limits.js';
 import { prefixRange } from '../../../base/ranges.js';
 import { splitNamespace } from '../../../core/model/config-keys.js';
@@ -33,7 +32,6 @@ import {
 } from '../../../core/model/validate.js';
 import type { Access } from '../../../server/call/access.js';
 import { headerOf } from '../../../server/call/header.js';
-import { atLevel } from '../../../server/call/level.js';
 import { type RecordTxn, transact } from '../../../server/call/record-txn.js';
 import type { UnaryCall } from '../../../server/call/unary-call.js';
 import { ownerOf, ownershipKeys } from '../../../server/config/owner.js';
@@ -67,11 +65,7 @@ export function onLock(request: wire.LockDirectoryRequest, call: UnaryCall<wire.
     return true;
   };
   if (renew) submit();
-  // Waiting for the level after the ownership check could outdate that check.
-  else
-    atLevel(call, since.directories, () =>
-      call.readAt(undefined, () => walkKeys(call, ownershipKeys, authorizeOwned, submit)),
-    );
+  else call.readAt(undefined, () => walkKeys(call, ownershipKeys, authorizeOwned, submit));
 }
 
 export function onUnlock(request: wire.UnlockDirectoryRequest, call: UpdateCall): void {

@@ -34,7 +34,7 @@ export function auditRoutes({ replica }: Calls) {
       const request = { ...unfiltered, ...input };
       // Validate the audit filter before querying the other members. If they rejected it, they would all be reported as
       // unresponsive.
-      const matches = filterOf(request);
+      filterOf(request);
       const tokens = new URLSearchParams(cursorOf(input.pageToken));
       const queryFor = (member: string): PeerQueries['audit'] | undefined => {
         const pageToken = input.pageToken ? tokens.get(member) : '';
@@ -44,9 +44,7 @@ export function auditRoutes({ replica }: Calls) {
         call.after(querier.queryEach(queryFor), (responses) => {
           const page = merged(responses, request.limit);
           const removed = removedMembers(call.machine, request);
-          // Older members ignore the filter by token.
-          const entries = page.entries.filter(matches);
-          call.reply({ ...page, entries, removedMembers: removed.length > 0 ? removed : undefined });
+          call.reply({ ...page, removedMembers: removed.length > 0 ? removed : undefined });
         }),
       );
     }),

@@ -5,7 +5,7 @@ import type { UsablePoint } from '../../../wire/http/change-log.js';
 import type { ServiceName } from '../../../wire/http/services.js';
 import { changeService } from '../../../wire/proto/gen/quorate.js';
 import { plainChange, plainDegradation } from '../../../wire/proto/plain-change.js';
-import { onGetChange, onListChanges, onListDegradations, readChangeLog } from '../changes.js';
+import { onGetChange, onListChanges, onListDegradations } from '../changes.js';
 import { defaultPageSize, idFrom, readOf, written } from './fields.js';
 import { json, native, type RouteHandlers } from './router.js';
 import { requireService } from './services.js';
@@ -46,7 +46,7 @@ export function changeLogRoutes(reader: ChangeReader) {
     'GET /services/{namespace}/{service}/trend': json((input, call) => {
       requireService(call, input);
       const { namespace, service, sinceMs = Date.now() - defaultTrendMs } = input;
-      readChangeLog(call, readOf(input), () => {
+      call.read(readOf(input), () => {
         const { revision, permissions } = call;
         const points = pointsOf(call.machine, input, sinceMs);
         const filter = { namespace, service, sinceMs, untilMs: 0, key: '', kinds: [] };

@@ -1,9 +1,8 @@
-import { since } from '../../../base/levels.js';
 import { limits } from '../../../base/limits.js';
 import { need } from '../../../core/model/grant.js';
 import { isBakeOnly } from '../../../core/model/releases/release.js';
 import { checkAtMost, invalidField } from '../../../core/model/validate.js';
-import { runAsync, waitForLevel } from '../../../server/call/async-call.js';
+import { runAsync } from '../../../server/call/async-call.js';
 import type { UnaryCall } from '../../../server/call/unary-call.js';
 import { PeerQuerier } from '../../../server/peer-query/peer-querier.js';
 import { mayHaveClients } from '../../../server/peer-query/unresponsive-members.js';
@@ -23,7 +22,6 @@ export function onListCandidates(
   checkAtMost('keys', asked.length, 'entries', limits.changesPerPublish);
   for (const key of asked) requireDocument(call, { namespace, key });
   runAsync(call, async () => {
-    await waitForLevel(call, since.releaseTargets);
     const documents = asked.map((key) => ({ namespace, key }));
     const keys = keysWithDependents(call.machine, namespace, documents).filter((key) =>
       call.permissions.allows(need.document('read', namespace, key)),

@@ -3,7 +3,6 @@ import { QuorateError } from '../../../base/errors.js';
 import { asError } from '../../../core/machine/failure.js';
 import { analysisRequired } from '../../../core/machine/releases/policy.js';
 import type { DocumentName } from '../../../core/model/config-keys.js';
-import { checkRolloutSupported } from '../../../core/model/field-levels.js';
 import { need } from '../../../core/model/grant.js';
 import type { ReleaseRules } from '../../../core/model/releases/policy.js';
 import { isForWholeAudience } from '../../../core/model/releases/rollout.js';
@@ -16,7 +15,7 @@ import { keysWithDependents, type Planned, planRelease } from '../../../server/r
 import { rolloutOf } from '../../../validation/rollout.js';
 import type { Rollout as RolloutMessage } from '../../../wire/proto/gen/quorate.js';
 
-/** @throws QuorateError INVALID_FIELD, LEVEL_NOT_KNOWN, RELEASE_REQUIRED, HEALTH_SIGNAL_REQUIRED */
+/** @throws QuorateError INVALID_FIELD, RELEASE_REQUIRED, HEALTH_SIGNAL_REQUIRED */
 export async function planRequested(
   call: Access,
   documents: readonly DocumentName[],
@@ -27,7 +26,6 @@ export async function planRequested(
   const versions = keysWithDependents(call.machine, namespace, documents).map((key) => ({ key }));
   const policy = call.machine.rules.policyOfRelease({ namespace, versions });
   const rollout = rolloutOf(message, policy);
-  checkRolloutSupported(message, rollout, call.machine.level);
   await checkQueries(call.prometheus, message?.conditions);
   const planned = await planRelease(call, consumers, documents, rollout);
   if (policy.requireRelease && !skipsPolicy) await checkIsGradual(call, namespace, planned, policy);

@@ -1,14 +1,12 @@
 /** Previews a canary release without starting it (dry run). */
 
 import { groupBy } from '../../../base/collections/group-by.js';
-import { since } from '../../../base/levels.js';
 import { limits } from '../../../base/limits.js';
-import { featureLevelError } from '../../../core/model/level-error.js';
 import { forceFlagsOf, requiredPermissions } from '../../../core/model/publication.js';
 import type { Step } from '../../../core/model/releases/release.js';
 import { invalidField } from '../../../core/model/validate.js';
 import type { Access } from '../../../server/call/access.js';
-import { readBarrier, runAsync, waitUntilSupported } from '../../../server/call/async-call.js';
+import { readBarrier, runAsync } from '../../../server/call/async-call.js';
 import { headerOf } from '../../../server/call/header.js';
 import type { UnaryCall } from '../../../server/call/unary-call.js';
 import { dryRun } from '../../../server/config/dry-run.js';
@@ -41,10 +39,7 @@ export function onPreviewRelease(
   const namespace = changes[0]?.namespace ?? '';
   call.require(...requiredPermissions(requested));
   runAsync(call, async () => {
-    await waitUntilSupported(call, 'releaseBegin');
     await readBarrier(call);
-    // The CLI requests a preview before every release, so fail immediately instead of waiting for a cluster upgrade.
-    if (call.machine.level < since.canaryAccuracy) throw featureLevelError();
     if (!skipChecks) await dryRun(call, { kind: 'releaseBegin', ...requested });
     // Whether a step selects a consumer would let the caller test guesses of labels that it may not read.
     const visible = clusterConsumers(

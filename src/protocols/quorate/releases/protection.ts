@@ -1,12 +1,11 @@
 /** `quorate.v1.ProtectionService`. */
 import { groupBy } from '../../../base/collections/group-by.js';
-import { since } from '../../../base/levels.js';
 import { limits } from '../../../base/limits.js';
 import { namesBelow, need } from '../../../core/model/grant.js';
 import { syncNamespace } from '../../../core/model/registry-keys.js';
 import { checkNamespace } from '../../../core/model/validate.js';
 import type { Access } from '../../../server/call/access.js';
-import { runAsync, waitForLevel } from '../../../server/call/async-call.js';
+import { runAsync } from '../../../server/call/async-call.js';
 import { headerOf } from '../../../server/call/header.js';
 import type { UnaryCall } from '../../../server/call/unary-call.js';
 import { clusterReaders, type DocumentReader } from '../../../server/config/readers/cluster-readers.js';
@@ -30,7 +29,6 @@ export function onListProtection(
     need.some(namespace ? need.documents('read', namespace, '') : { kind: 'config', verb: 'read', ...namesBelow('') }),
   );
   runAsync(call, async () => {
-    await waitForLevel(call, since.canaryRules);
     const mayRead = (each: string, key: string) => call.permissions.allows(need.document('read', each, key));
     const { readers, silent, truncated } = await clusterReaders(call.replica, { namespace, withEnded: true }, mayRead);
     const groups = new Groups();

@@ -5,7 +5,7 @@ import { need } from '../../../core/model/grant.js';
 import { forceFlagsOf, requiredPermissions } from '../../../core/model/publication.js';
 import { currentStep, NO_RANK } from '../../../core/model/releases/release.js';
 import { checkLabel, checkNamespace, checkNotNegative } from '../../../core/model/validate.js';
-import { readBarrier, runAsync, waitUntilSupported } from '../../../server/call/async-call.js';
+import { readBarrier, runAsync } from '../../../server/call/async-call.js';
 import { headerOf } from '../../../server/call/header.js';
 import type { UnaryCall } from '../../../server/call/unary-call.js';
 import { publish } from '../../../server/config/publish.js';
@@ -45,7 +45,6 @@ export function onBeginRelease(request: BeginReleaseRequest, call: UnaryCall<Beg
   const requested = { ...publishRequestOf(request), ...forceFlagsOf(request) };
   call.require(...requiredPermissions(requested));
   runAsync(call, async () => {
-    await waitUntilSupported(call, 'releaseBegin');
     await readBarrier(call);
     // A retry gets the original response, even if the consumers have changed since.
     const skipsPolicy = call.machine.hasCachedOutcome(request.requestId, call.caller.principal);
@@ -66,7 +65,6 @@ export function onMoveRelease(request: MoveReleaseRequest, call: UnaryCall<MoveR
       header,
       release: releaseMessage(call, requireRelease(call, namespace, id)),
     }));
-  // No feature level check is needed: an existing release implies the required level.
   call.readAt(undefined, () => {
     const release = requireRelease(call, namespace, id);
     // Make the command conditional on the release's current step. The canaries are selected for one specific step, and

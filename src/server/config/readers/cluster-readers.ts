@@ -1,4 +1,4 @@
-/** Collects the readers of documents from all members. Needs feature level `canaryRules`. */
+/** Collects the readers of documents from all members. */
 import type { Replica } from '../../../replica/types.js';
 import { PeerQuerier } from '../../peer-query/peer-querier.js';
 import { mayHaveClients } from '../../peer-query/unresponsive-members.js';

@@ -1,6 +1,5 @@
 /** Finds the readers that would get a release's value without canary analysis watching them. */
 import { revision } from '../../../base/ids.js';
-import { since } from '../../../base/levels.js';
 import { prefixRange } from '../../../base/ranges.js';
 import type { StateMachine } from '../../../core/machine/state-machine.js';
 import { namespacePrefix } from '../../../core/model/registry-keys.js';
@@ -10,7 +9,6 @@ import { clusterReaders } from './cluster-readers.js';
 import type { Reader } from './local-readers.js';
 
 export async function unwatchedReaders(call: Access, namespace: string, { keys, plan }: Planned): Promise<Reader[]> {
-  if (call.machine.level < since.canaryRules) return [];
   const { readers } = await clusterReaders(call.replica, { namespace, keys });
   const bakes = plan.steps.some(({ bake }) => bake);
   return readers

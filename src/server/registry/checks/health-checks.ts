@@ -5,7 +5,6 @@
 
 import type { OwnerPath } from '../../../base/collections/fair-share.js';
 import type { Key, LeaseId, MemberId } from '../../../base/ids.js';
-import { since } from '../../../base/levels.js';
 import { limits } from '../../../base/limits.js';
 import type { Log } from '../../../base/log.js';
 import { parseAddress } from '../../../base/settings/address.js';
@@ -45,8 +44,6 @@ export interface HealthChecksOptions {
   readonly instances?: CatalogSource;
   /** Returns true if this member can reach the given member, and that one is current and can report results. */
   readonly isConnected: (member: MemberId) => boolean;
-  /** Returns true if a peer's version would not take over this member's checks while it catches up. */
-  readonly hasOldPeer?: () => boolean;
   /** Returns true if the given learner is a read replica that keeps up, and so shares the checks. */
   readonly isInSyncReplica?: (member: MemberId) => boolean;
   readonly log: Log;
@@ -111,10 +108,11 @@ export class HealthChecks implements CheckCatalogListener {
       boundary,
       openProbe: options.openProbe ?? ((check, owner) => openProbe(check, policy, owner)),
       isHealing: () => this.assignments.isHealing,
-      isPaused: () => !this.mayAct(),
+      isPaused: () => !this.isReady(),
       onUnable: (subject, reason) => this.warnUnable(subject, reason),
     };
-    const { clock, mayAct } = this;
+    const { clock } = this;
+    const mayAct = () => this.isReady();
     this.assignments = new WorkAssignments({ replica, mayAct, isConnected, isInSyncReplica, clock, boundary });
     const instances = options.instances ?? new InstanceMirror(replica, (callback) => clock.after(0, callback));
     this.catalog = new CheckCatalog(instances, this);
@@ -218,13 +216,6 @@ export class HealthChecks implements CheckCatalogListener {
     this.assignments.delete(storedName(key, id));
   }
 
-  private readonly mayAct = (): boolean => {
-    const { replica, hasOldPeer } = this.options;
-    if (this.isReady()) return true;
-    // Nobody else would run these checks, and a dead instance that keeps its traffic is worse than an outdated probe.
-    return hasOldPeer?.() === true && replica.status().leader !== undefined;
-  };
-
   /** Resolves "localhost" to the host that registered the check. */
   private locate(check: Check, host: string): AnyCheck {
     const { members, memberId } = this.options.replica;
@@ -289,7 +280,7 @@ export class HealthChecks implements CheckCatalogListener {
     const { key, instance } = subject;
     const { machine } = this.options.replica;
     const lease = machine.leaseOf(key);
-    if (machine.level < since.heldRecovery || instance.health !== Health.FAILING) return undefined;
+    if (instance.health !== Health.FAILING) return undefined;
     if (!lease || machine.isClientLease(lease)) return undefined;
     return (done) => this.report({ ...subject, instance: { ...instance, lease } }, 'passing', '', done);
   }
@@ -317,10 +308,7 @@ export class HealthChecks implements CheckCatalogListener {
   }
 }
 
-/**
- * Returns the name that is hashed to assign a check to a member. It must match version 0.2.0, so that all versions
- * agree on which member runs the check.
- */
+/** Returns the name that is hashed to assign a check to a member. All versions must agree on it. */
 function storedName(key: Key, id: string): string {
   return `${key}\0${id}`;
 }

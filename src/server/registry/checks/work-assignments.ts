@@ -9,7 +9,6 @@
 import type { Boundary } from '../../../base/faults.js';
 import { fnv1a } from '../../../base/hash.js';
 import type { MemberId } from '../../../base/ids.js';
-import { since } from '../../../base/levels.js';
 import { parseAddress } from '../../../base/settings/address.js';
 import type { Clock } from '../../../probes/clock.js';
 import type { Replica } from '../../../replica/types.js';
@@ -40,7 +39,6 @@ export interface Pool {
 
 interface Owner {
   readonly id: MemberId;
-  /** The member's host. Undefined below the feature level that supports assigning work to a preferred host. */
   readonly host: string | undefined;
 }
 
@@ -178,11 +176,7 @@ export class WorkAssignments {
       ({ id, learner }) => (!learner || isInSyncReplica?.(id)) && (id === replica.memberId || isConnected(id)),
     );
     if (!alive.some(({ id }) => id === replica.memberId)) return [];
-    const knowsHosts = replica.machine.level >= since.checkOptions;
-    return alive.map(({ id, clientAddress }) => ({
-      id,
-      host: knowsHosts ? parseAddress(clientAddress)?.host : undefined,
-    }));
+    return alive.map(({ id, clientAddress }) => ({ id, host: parseAddress(clientAddress)?.host }));
   }
 
   private readonly continueSweep = (): void => {

@@ -75,8 +75,8 @@ class Fleet {
     const { driver, now } = this;
     if (this.kind === 'native leases') return driver.machine.service('prod', 'web')?.suspects ?? 0;
     const lost = [...this.lostAtMs].map(([id, lostAtMs]) => ({ key: keyOf(id), lostAtMs, heldUntilMs: now + 1 }));
-    const replaced = replacedAmong(driver.machine, lost, now);
-    expect(replacedAmong(driver.rebuilt(), lost, now)).toEqual(replaced);
+    const replaced = replacedAmong(driver.machine, lost);
+    expect(replacedAmong(driver.rebuilt(), lost)).toEqual(replaced);
     const { changes } = planHolds(driver.machine, lost, now, false, replaced);
     return lost.filter(({ key }) => changes.get(key) !== 0).length;
   }

@@ -1,13 +1,11 @@
 import { expect, test } from 'vitest';
 import { clusterTime } from '../../../../src/base/ids.js';
 import { since } from '../../../../src/base/levels.js';
-import { limits } from '../../../../src/base/limits.js';
 import { LEASE_EXTENSION } from '../../../../src/core/machine/bounds.js';
 import { instanceKey } from '../../../../src/core/model/registry-keys.js';
-import { planHolds, replacedAmong } from '../../../../src/protocols/consul/agent/host-holds.js';
 import { endOf } from '../../../../src/server/registry/instance-history.js';
 import { keepAlive, range, register, text } from '../builders.js';
-import { Driver, WALL } from '../driver.js';
+import { Driver } from '../driver.js';
 
 const old = ['a', 'b', 'c', 'd'];
 const allHeld = old.map((id) => `${id} SUSPECT`);
@@ -128,41 +126,3 @@ test.each([
   pass(26_000);
   expect(listed()).toEqual([...allHeld, 'x PASSING']);
 });
-
-/** Returns how many of the old instances are held, if they belong to agents that are lost this long from now. */
-function heldHosts({ machine, clock, outageMs }: Driver, lostAfterMs: number): number {
-  const now = WALL + clock + outageMs + lostAfterMs;
-  const lost = old.map((id) => ({ key: keyOf(id), lostAtMs: now, heldUntilMs: undefined }));
-  const { changes } = planHolds(machine, lost, now, false, replacedAmong(machine, lost, now));
-  return [...changes.values()].filter((untilMs) => untilMs > now).length;
-}
-
-/** An agent's lease, and the second in which delayed keep-alives prove nothing. */
-const lastLossMs = limits.agentLeaseMs + 1_000;
-
-test("below feature level 22, the time of its loss tells whether an agent's host has renewed", () => {
-  const { driver, deploy } = start();
-  driver.outageMs += 60_000;
-  driver.advance(0);
-  expect(heldHosts(driver, lastLossMs)).toBe(4);
-  deploy('x');
-  expect([heldHosts(driver, lastLossMs), heldHosts(driver, lastLossMs + 1)]).toEqual([0, 4]);
-});
-
-test.each([
-  { title: 'at once', calmMs: 0, level: since.stormRecovery, held: [4, 0, 4] },
-  { title: 'within their leases', calmMs: 14_000, level: since.stormRecovery, held: [4, 0, 4] },
-  { title: 'after their leases', calmMs: 17_000, level: since.stormRecovery, held: [4, 4, 4] },
-  { title: 'at a lower level', calmMs: 0, level: since.stormRecovery - 1, held: [4, 4, 4] },
-])(
-  'hosts that are lost during, after and long after a storm that follows the outage $title',
-  ({ calmMs, level, held }) => {
-    const { driver, deploy, pass, storm } = start(level);
-    driver.outageMs += 60_000;
-    deploy('x');
-    pass(calmMs);
-    storm(20_000);
-    expect([0, lastLossMs, lastLossMs + 1].map((afterMs) => heldHosts(driver, afterMs))).toEqual(held);
-    expect(driver.rebuilt().resumption).toEqual(driver.machine.resumption);
-  },
-);

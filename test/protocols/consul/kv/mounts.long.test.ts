@@ -3,7 +3,6 @@
 import { expect, it, onTestFinished } from 'vitest';
 import { ComponentRunner } from '../../../../src/base/components.js';
 import { keyOfText, NO_LEASE } from '../../../../src/base/ids.js';
-import { KNOWN_LEVEL } from '../../../../src/base/levels.js';
 import { silentLog } from '../../../../src/base/log.js';
 import { connect } from '../../../../src/client/index.js';
 import { mountRoot } from '../../../../src/core/model/consul-keys.js';
@@ -24,7 +23,7 @@ async function mounted(rawKeys: readonly string[] = []) {
   const raised: { alarms: readonly Alarm[] } = { alarms: [] };
   const set = (kind: string, alarms: readonly Alarm[]) => kind === 'mount' && Object.assign(raised, { alarms });
   const options = { consul: { datacenter: 'dc1', namespace: 'default', mounts }, alarms: { set } };
-  const consul = await ConsulApi.start(silentLog, KNOWN_LEVEL, options);
+  const consul = await ConsulApi.start(silentLog, options);
   const { replica, server } = consul.api;
   Object.assign(replica, { members: replica.members.filter(({ id }) => id === replica.memberId) });
   /** Writes as an etcd client does. */

@@ -1,6 +1,5 @@
 /** Node, Service and Check operations in `/v1/txn` as Consul 1.14.11 applies them. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { KNOWN_LEVEL, since } from '../../../../src/base/levels.js';
 import { Users } from '../../../support/users.js';
 import { ConsulApi } from '../consul-api.js';
 
@@ -20,9 +19,9 @@ const check = (Verb: string, more: object = {}) => ({
 const run = (...operations: object[]) => consul.put('txn', operations);
 const setAll = () => run(node('set', { ID: nodeId }), service('set'), check('set'));
 
-describe.each([since.znodes, KNOWN_LEVEL])('at feature level %i', (level) => {
+describe('a txn on the catalog', () => {
   beforeEach(async () => {
-    consul = await ConsulApi.start(undefined, level);
+    consul = await ConsulApi.start();
   });
 
   it('sets a key, a node, a service and a check at one index', async () => {

@@ -1,6 +1,5 @@
 /** The routes that manage services, and what Hyperf and Rust's client require of responses and pushes. */
 import { describe, expect, it } from 'vitest';
-import { since } from '../../../../src/base/levels.js';
 import { locationOf } from '../../../../src/core/machine/quotas/key-location.js';
 import { serviceKey } from '../../../../src/protocols/nacos/naming/service-record.js';
 import { overrideLimit } from '../../../support/override-limit.js';
@@ -46,7 +45,7 @@ describe('a service', () => {
     expect([await codeOf('GET'), await codeOf('DELETE'), await codeOf('GET')]).toEqual([0, 0, 21_008]);
   });
 
-  it('is not created from invalid input, or below its feature level', async () => {
+  it('is not created from invalid input', async () => {
     const { http, replica } = await startNaming();
     const { revision } = replica.machine;
     const invalid: Record<string, string>[] = [
@@ -57,9 +56,6 @@ describe('a service', () => {
     ];
     for (const fields of invalid) expect((await http('POST', v1, { ...web, ...fields })).status).toBe(400);
     expect((await http('POST', v1, { ...web, selector: '{"type":"label"}' })).status).toBe(501);
-    overrideLimit('nacosWaitMs', 1);
-    Object.defineProperty(replica.machine, 'level', { value: since.nacosServices - 1 });
-    expect((await http('POST', v1, web)).text).toContain('feature level');
     expect(replica.machine.revision).toBe(revision);
   });
 

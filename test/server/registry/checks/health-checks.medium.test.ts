@@ -2,7 +2,6 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { afterEach, describe, expect, it } from 'vitest';
 import { type Key, type LeaseId, type MemberId, NO_LEASE, type Revision } from '../../../../src/base/ids.js';
-import { since } from '../../../../src/base/levels.js';
 import { silentLog } from '../../../../src/base/log.js';
 import { prefixEnd } from '../../../../src/base/ranges.js';
 import type { SetHealthCommand } from '../../../../src/core/machine/commands/set-health.js';
@@ -32,7 +31,6 @@ class Member {
   readonly checks: HealthChecks;
   leader: MemberId | undefined = 1 as MemberId;
   isCurrent = true;
-  hasOldPeer = false;
   readonly mirror: InstanceMirror;
 
   constructor(
@@ -44,7 +42,6 @@ class Member {
     this.mirror = new InstanceMirror(replica, (callback) => clock.after(world.pageMs, callback));
     this.checks = new HealthChecks({
       instances: this.mirror,
-      hasOldPeer: () => this.hasOldPeer,
       replica: {
         get isCurrent() {
           return isCurrent();
@@ -201,7 +198,6 @@ describe('health checks', () => {
     ['expired', SUSPECT],
   ])('probe failing %s instances at once when a partition heals', async (state, health) => {
     world = await new World().start(3);
-    world.replica.level = since.heldRecovery;
     const checks = [{ ...tcp, intervalMs: 10_000, timeoutMs: 9_000, fall: 1 }];
     const ports = [...'abcdefgh'].map((id) => world.register(id, { checks }).port);
     const healths = () => Object.values(world.health());
@@ -323,18 +319,8 @@ describe('health checks', () => {
     expect(world.health()).toEqual({ a: FAILING });
   });
 
-  it('keep running on a member that is behind if an older peer would not take them over', async () => {
-    world = await new World().start(1);
-    const [member] = world.members as [Member];
-    Object.assign(member, { isCurrent: false, hasOldPeer: true });
-    world.register('a', { checks: [tcp] });
-    await world.pass(500);
-    expect(world.health()).toEqual({ a: PASSING });
-  });
-
   it.each(['its own', "its service's"])('change nothing with a late result of %s replaced check', async (whose) => {
     world = await new World().start(1);
-    world.replica.level = since.replacedChecks;
     const { port, lease } = world.register('a');
     const checkPath = (path: string) => {
       const checks = [{ ...tcp, tcp: undefined, http: { path }, fall: 1 }];

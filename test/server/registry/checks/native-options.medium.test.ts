@@ -1,7 +1,6 @@
 /** The HTTP and TLS options of native checks, from the request to the probe. */
 import { createServer } from 'node:https';
 import { afterEach, beforeEach, expect, it, onTestFinished } from 'vitest';
-import { since } from '../../../../src/base/levels.js';
 import { silentLog } from '../../../../src/base/log.js';
 import { type HealthCheck, healthCheckMessage, healthChecksOf } from '../../../../src/client/registry/health-check.js';
 import { HealthChecks, type HealthChecksOptions } from '../../../../src/server/registry/checks/health-checks.js';
@@ -20,11 +19,6 @@ beforeEach(async () => {
 });
 afterEach(() => api.stop());
 
-function raise(level: number): void {
-  api.replica.level = level;
-  api.replica.advance(1);
-}
-
 const registration = (check: HealthCheck, id = 'a') => ({
   instance: { ...name, id, address: '127.0.0.1', port: 1, checks: [healthCheckMessage(check)] },
   ttlMs: 60_000,
@@ -32,7 +26,6 @@ const registration = (check: HealthCheck, id = 'a') => ({
 
 /** Registers one instance per check and returns the instances after their first probe. */
 async function probed(checks: readonly HealthCheck[], options: Partial<HealthChecksOptions> = {}) {
-  raise(since.checkOptions);
   for (const [at, check] of checks.entries())
     await api.client.call(registryService.register, registration(check, `i${at}`));
   const engine = new HealthChecks({ replica: api.replica, isConnected: () => false, log: silentLog, ...options });
@@ -81,21 +74,6 @@ it('the setting `checks` applies to native checks', async () => {
   expect(received).toEqual([]);
 });
 
-it.each<HealthCheck>([
-  { kind: 'http', method: 'HEAD' },
-  { kind: 'http', headers: { a: 'b' } },
-  { kind: 'http', body: 'a' },
-  { kind: 'http', followRedirects: true },
-  { kind: 'http', tls: true, serverName: 'a' },
-  { kind: 'grpc', tls: true, verifyTls: true },
-])('%j needs the feature level', async (check) => {
-  raise(since.checkOptions - 1);
-  const settings = { namespace: 'prod', name: 'web', checks: [healthCheckMessage(check)] };
-  const error = { reason: 'LEVEL_NOT_KNOWN' };
-  expect(await api.client.failure(registryService.register, registration(check))).toMatchObject(error);
-  expect(await api.client.failure(registryService.putService, { settings })).toMatchObject(error);
-});
-
 it.each<[string, HealthCheck]>([
   ['http.method', { kind: 'http', method: 'G T' }],
   ['http.headers', { kind: 'http', headers: { 'a b': 'c' } }],
@@ -105,7 +83,6 @@ it.each<[string, HealthCheck]>([
   ['http.tls', { kind: 'http', verifyTls: true }],
   ['grpc.server_name', { kind: 'grpc', tls: true, serverName: 'a b' }],
 ])('an invalid %s is rejected', async (field, check) => {
-  raise(since.checkOptions);
   const { text } = await api.client.failure(registryService.register, registration(check));
   expect(text).toContain(`instance.checks[0].${field} `);
 });

@@ -1,6 +1,5 @@
 /** Members often cannot reach an instance that was copied from another system, so they do not probe it by default. */
 import { afterEach, beforeEach, expect, it, onTestFinished } from 'vitest';
-import { since } from '../../../../src/base/levels.js';
 import { silentLog } from '../../../../src/base/log.js';
 import { healthCheckMessage } from '../../../../src/client/registry/health-check.js';
 import { HealthChecks } from '../../../../src/server/registry/checks/health-checks.js';
@@ -18,18 +17,12 @@ beforeEach(async () => {
 });
 afterEach(() => api.stop());
 
-function raise(level: number): void {
-  api.replica.level = level;
-  api.replica.advance(1);
-}
-
 const registration = (id: string, fields: object) => ({
   instance: { ...name, id, address: '127.0.0.1', port: 1, ...fields },
   ttlMs: 60_000,
 });
 
 it("an instance with an origin gets its own checks, but not its service's", async () => {
-  raise(since.origins);
   const { port } = await httpTarget();
   const checks = [healthCheckMessage({ kind: 'http', port, path: '/307?/elsewhere' })];
   await api.client.call(registryService.register, registration('earlier', { origin }));
@@ -50,18 +43,11 @@ it("an instance with an origin gets its own checks, but not its service's", asyn
   expect(engine.status().instances).toBe(2);
 });
 
-it('an origin needs the feature level', async () => {
-  raise(since.origins - 1);
-  const failure = await api.client.failure(registryService.register, registration('a', { origin }));
-  expect(failure).toMatchObject({ reason: 'LEVEL_NOT_KNOWN' });
-});
-
 it.each([
   ['kind', ''],
   ['name', 'a/b'],
   ['id', 'x'.repeat(5_000)],
 ])('an invalid origin.%s is rejected', async (field, value) => {
-  raise(since.origins);
   const request = registration('a', { origin: { ...origin, [field]: value } });
   expect((await api.client.failure(registryService.register, request)).text).toContain(`instance.origin.${field}`);
 });

@@ -2,7 +2,6 @@
 import { expect, it } from 'vitest';
 import { fnv1a } from '../../../../src/base/hash.js';
 import type { Key, MemberId } from '../../../../src/base/ids.js';
-import { since } from '../../../../src/base/levels.js';
 import { silentLog } from '../../../../src/base/log.js';
 import { HealthChecks } from '../../../../src/server/registry/checks/health-checks.js';
 import { ownerOf } from '../../../../src/server/registry/checks/ownership.js';
@@ -18,18 +17,14 @@ const store = { report: () => {}, isRenewed: () => true, expire: () => {}, dereg
  * Simulates three members on separate hosts, with localhost checks registered from member 2's host. No connections are
  * made.
  */
-function cluster(level: number) {
+function cluster() {
   const replica = new FakeReplica();
   const clock = new FakeClock();
   const members = replica.members.map((member) => ({ ...member, clientAddress: `host${member.id}.test:7101` }));
   const down = new Set<number>();
   const opened: { member: MemberId; port: number; thisHost: string | undefined; probe: FakeProbe }[] = [];
-  const raise = (to: number) => {
-    replica.level = to;
-    replica.advance(1);
-    clock.advance(500);
-  };
-  raise(level);
+  replica.advance(1);
+  clock.advance(500);
   for (const { id: member } of members) {
     const { machine, faults, hub } = replica;
     const engine = new HealthChecks({
@@ -74,24 +69,22 @@ function cluster(level: number) {
       .filter(({ member, probe }) => probe.closed === 0 && !down.has(member))
       .sort((a, b) => a.port - b.port)
       .map(({ member, thisHost }) => `${member} at ${thisHost ?? 'loopback'}`);
-  return { running, raise, down, clock };
+  return { running, down, clock };
 }
 
-/** The assignment that version 0.2.0 computes. */
+/** The assignment that every version must compute. */
 const hashed = (...members: number[]) =>
   ids
     .map((id) => ownerOf(fnv1a(`${key}\0c${id}`), members as MemberId[]))
     .map((member) => `${member} at ${member === 2 ? 'loopback' : 'host2.test'}`);
 
-it('assigns checks as 0.2.0 does until the cluster is upgraded, and then to the member on their host', () => {
-  const { running, raise } = cluster(since.znodes);
-  expect(running()).toEqual(hashed(1, 2, 3));
-  raise(since.checkOptions);
+it('assigns checks to the member on their host', () => {
+  const { running } = cluster();
   expect(running()).toEqual(ids.map(() => '2 at loopback'));
 });
 
 it('lets the other members take over when the member on that host is down', () => {
-  const { running, down, clock } = cluster(since.checkOptions);
+  const { running, down, clock } = cluster();
   down.add(2);
   clock.advance(500);
   expect(running()).toEqual(hashed(1, 3));

@@ -4,7 +4,7 @@ import { forceFlagsOf } from '../../../../core/model/publication.js';
 import { NO_RANK } from '../../../../core/model/releases/release.js';
 import type { Rollout } from '../../../../core/model/releases/rollout.js';
 import { checkConfigKey, checkNotNegative, invalidField } from '../../../../core/model/validate.js';
-import { readBarrier, runAsync, waitUntilSupported } from '../../../../server/call/async-call.js';
+import { readBarrier, runAsync } from '../../../../server/call/async-call.js';
 import { headerOf } from '../../../../server/call/header.js';
 import type { UnaryCall } from '../../../../server/call/unary-call.js';
 import { type Direction, permissionsToCopy } from '../../../../server/config/compare/copied-content.js';
@@ -34,7 +34,6 @@ export function onCopy(request: CopyRequest, call: CopyCall): void {
   if (proposal?.override) call.require(...documents.map(({ key }) => need.document('override', target, key)));
   requireWait(call, waitMs, named);
   runAsync(call, async () => {
-    if (proposal || rollout) await waitUntilSupported(call, proposal ? 'propose' : 'releaseBegin');
     await readBarrier(call);
     const isRetry = !request.dryRun && call.machine.hasCachedOutcome(requestId, call.caller.principal);
     const command = await (isRetry ? repeatedCommand : copyCommand)(call, request, rollout, direction);

@@ -20,7 +20,7 @@ import {
   shown,
 } from '../../../../core/model/validate.js';
 import type { Access } from '../../../../server/call/access.js';
-import { readBarrier, runAsync, waitUntilSupported } from '../../../../server/call/async-call.js';
+import { readBarrier, runAsync } from '../../../../server/call/async-call.js';
 import { checkProposedDeletions } from '../../../../server/config/in-use.js';
 import { publish, tryApply } from '../../../../server/config/publish.js';
 import { asRequested, type RequestedChange } from '../../../../server/config/publish-request.js';
@@ -41,7 +41,6 @@ export function onPropose(request: ProposeRequest, call: ProposalCall): void {
     throw invalidField('changes', 'must all be in the same namespace');
   call.require(...permissionsFor(request.override ? 'override' : 'write', requested));
   runAsync(call, async () => {
-    await waitUntilSupported(call, 'propose');
     await readBarrier(call);
     if (call.machine.hasCachedOutcome(request.requestId, call.caller.principal)) replyToDuplicate(request, call);
     else {
@@ -171,7 +170,6 @@ export function onReject(request: WithdrawRequest, call: ProposalCall): void {
   move(request, { move: 'reject', author, reason }, call);
 }
 
-/** An existing proposal implies the feature level of proposals. */
 function move({ id, requestId }: ApproveRequest, how: ProposalMove, call: ProposalCall): void {
   checkRequestId(requestId);
   runAsync(call, async () => {

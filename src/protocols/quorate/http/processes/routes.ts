@@ -1,4 +1,3 @@
-import { since } from '../../../../base/levels.js';
 import { limits } from '../../../../base/limits.js';
 import { lineageHeader, lineageOf } from '../../../../base/lineage.js';
 import { checkCounts } from '../../../../core/model/consumer.js';
@@ -44,8 +43,7 @@ export function processRoutes({ replica, longWork, budgets, freshness }: Calls) 
       // Errors carry it too, because they are what makes a process fall back to its cache.
       const lineage = lineageOf(replica);
       if (lineage) exchange.transport.response.setHeader(lineageHeader, lineage);
-      // The feature level speaks for all members, because the next poll may reach another one at the same address.
-      onPoll(exchange, (updates) => updates.encode(replica.machine.level >= since.requestOutcomes));
+      onPoll(exchange, (updates) => updates.encode());
     },
     'POST /processes/{id}/wake': json(({ id }, call) => {
       const process = processes.get(keyOf(call, id));

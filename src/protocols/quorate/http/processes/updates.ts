@@ -28,10 +28,11 @@ export class Updates {
     this.bytes += entry.length;
   }
 
-  encode(acceptsOutcomes: boolean): Buffer {
+  encode(): Buffer {
     const joined = (entries: readonly Buffer[]) => entries.flatMap((entry, at) => (at === 0 ? entry : [comma, entry]));
     return Buffer.concat([
-      Buffer.from(acceptsOutcomes ? '{"acceptsOutcomes":true,"documents":[' : '{"documents":['),
+      // The libraries of 0.11.0 report outcomes only after they have seen this flag.
+      Buffer.from('{"acceptsOutcomes":true,"documents":['),
       ...joined(this.entries.documents),
       Buffer.from('],"services":['),
       ...joined(this.entries.services),
