@@ -199,6 +199,13 @@ describe('src', () => {
     expect(loaded.filter((path) => isIn('core/raft', path))).toEqual([]);
   });
 
+  it('checks the feature levels up to the minimum only in the state machine and storage', () => {
+    const importers = files.filter((file) => importedFiles(file, true).includes('src/core/machine/replay-levels.ts'));
+    const paths = importers.map(({ path }) => path);
+    expect(paths).toContain('src/storage/records.ts');
+    expect(paths.filter((path) => !isIn('core/machine', path) && !isIn('storage', path))).toEqual([]);
+  });
+
   it('has protocols that do not import each other', () => {
     const protocolOf = (file: string) => /^src\/protocols\/([^/]+)\//.exec(file)?.[1];
     const wrong = files.flatMap((file) => {

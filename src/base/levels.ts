@@ -1,286 +1,30 @@
 /**
- * The feature level that introduced each change in replicated behavior.
- *
  * Members of two versions run side by side during an upgrade, and all of them, including learners, must derive the same
  * state from the same log. The state therefore has a feature level: a number that a log entry raises once every member
  * supports the new value (src/replica/membership/upgrade.ts). It never decreases. Until it is raised, all members
- * behave like the oldest one, and a downgrade to that version is safe.
+ * behave like the last release, and a downgrade to that is safe.
  *
- * Check `machine.level >= since.…` wherever this version differs from a released one:
- * - when `apply` handles an entry differently, even to fix the result of an existing command;
- * - when a limit that the state machine enforces changes (see `boundsAt` in src/core/machine/bounds.ts);
- * - before proposing a new command, writing a new record type, or sending a new message to another member.
- *
- * Add each difference to `since` with the next level, so that clusters running a commit between two releases also
- * upgrade safely. Released levels never change: test/replica/levels replays a log from each of them. Levels up to 23
- * are released (test/compat/releases.ts).
+ * Released levels never change: test/replica/levels replays a log from each of them.
  */
-export const since = {
-  /**
-   * The behavior of version 0.1.0, which predates feature levels. This is the default wherever no level is sent or
-   * stored.
-   */
-  first: 1,
-  /**
-   * The feature level is part of the state: it is persisted, included in Raft snapshots, and covered by the chain hash.
-   */
-  level: 2,
-  /**
-   * If self-preservation has more expired instances to mark as suspect than fit into one revision, the rest stay
-   * listed, unchanged, until a later revision marks them.
-   */
-  deferredSelfPreservation: 2,
-  /** Status overrides persist until an operator removes them. */
-  statusOverrides: 2,
-  /**
-   * When a newer registration takes over an instance, the old registration's lease stays alive but cannot reclaim the
-   * instance.
-   */
-  instanceTakeover: 2,
-  /** Bulk write results, which are part of the replicated state, may have the reason NO_SPACE. */
-  noSpace: 2,
-  /** Health checks can use TLS. */
-  tlsChecks: 2,
-  /** Protocol adapters can write their own records under the reserved key prefix in a txn. */
-  ownedRecords: 2,
-  /** Users, roles and tokens. Commands carry their principal and are authorized when they are applied. */
-  users: 2,
-  /** Members query each other for their status, subscribers, latest probe results and audit log. */
-  peerQueries: 2,
-  /** Schemas and namespace settings. A publish command records the versions that it was validated against. */
-  schemas: 3,
-  /** Canary releases: document versions that only some consumers receive. */
-  releases: 4,
-  /** Canary analysis: the state machine advances or rolls back a release based on metrics that the leader collects. */
-  canaryAnalysis: 5,
-  /** Layers: documents that inherit from other documents. */
-  layers: 6,
-  /** Proposals: configuration changes that wait for approval or for a scheduled time. */
-  proposals: 7,
-  /** Secrets: documents with encrypted values. */
-  secrets: 8,
-  /** ZooKeeper znodes and sessions. */
-  znodes: 9,
-  /**
-   * Aborted versions are pruned separately from stable ones, temporary changes to layers are always undone, and deleted
-   * documents can be purged.
-   */
-  stableHistory: 10,
-  /** Releases select and analyze their canaries more accurately. */
-  canaryAccuracy: 10,
-  /** Layers can be merged with Spring's rules. */
-  springMerge: 10,
-  /** A put without a content type keeps the content type that the document has when the put is applied. */
-  stickyContentType: 10,
-  /** Every member checks its own key file for missing master keys. */
-  masterKeyAlarm: 10,
-  /** The leases of ZooKeeper sessions and of registrations record their user, and other users cannot use them. */
-  leaseOwners: 11,
-  /**
-   * A txn on a protocol adapter's records can change instances and leases, and stored check results take precedence
-   * over a service's checks.
-   */
-  registryTxn: 11,
-  /** Native checks have HTTP and TLS options, and a check of "localhost" is run by a member on that host. */
-  checkOptions: 11,
-  /**
-   * Host agents: `node` grants, agent leases, checks that an agent runs, and self-preservation for the services of lost
-   * hosts.
-   */
-  agents: 12,
-  /** Tenant quotas on namespaces, key prefixes and users. A lease records the user who created it. */
-  quotas: 13,
-  /** Services have routing settings, which a put without them preserves. */
-  serviceRouting: 13,
-  /** A learner can be marked as a read replica, and members exchange their client counts to rebalance clients. */
-  readReplicas: 13,
-  /** A logout ends its session on every member. */
-  logout: 14,
-  /** Webhooks: their settings and backlogs, and the peer query for alarms. */
-  webhooks: 14,
-  /** Users can have a SASL password for ZooKeeper clients. */
-  sasl: 14,
-  /** Imported znodes keep their zxids, and the revision skips ahead of the source's. */
-  importedZxids: 14,
-  /** Members list the identities of their consumers, and label selectors can refer to a consumer's name. */
-  releaseTargets: 14,
-  /** A change to users or roles can ask to be rejected if no administrator with a password would remain. */
-  lockoutCheck: 14,
-  /** Znodes under the base paths of `zookeeper.discovery` and service instances are derived from each other. */
-  zookeeperDiscovery: 14,
-  /**
-   * An instance records that its checks have never passed. Self-preservation does not put such an instance into service,
-   * and does not count the expiry of a withdrawn one.
-   */
-  instanceConditions: 15,
-  /** Several processes can share one instance, which stays registered while one of them lives. */
-  sharedInstances: 15,
-  /** Services have a minimum drain time, which a put without one preserves. */
-  minDrainTime: 15,
-  /** A host's agent can leave, which withdraws its services. */
-  agentLeave: 15,
-  /** A raw put cannot forge the znode of a service instance. */
-  protectedZnodes: 15,
-  /**
-   * Canary analysis records whether it had a health signal, and acts on services and metric conditions. Releases can
-   * bake, and namespaces have release policies.
-   */
-  releaseEvidence: 16,
-  /** A request ID is stored with a fingerprint of the request's operation and targets, which a retry must match. */
-  requestFingerprints: 17,
-  /** Errors and explanations are stored as a message ID and parameters, instead of English text. */
-  messageIds: 17,
-  /** A byte quota compacts only its owner's history, and the old revisions of services do not count against writes. */
-  tenantHistory: 17,
-  /** The writes that may exceed a quota have ceilings, including those that a changed layer causes. */
-  quotaCeilings: 17,
-  /** A compaction records the deletions that it removes, for Consul's index. */
-  graveyard: 17,
-  /** Each era of a cluster has a random ID, which salts its lease IDs. A restore skips revisions and versions. */
-  eras: 17,
-  /** OpenID Connect issuers, the rules that map their JWTs to users, and the tokens that JWTs are exchanged for. */
-  issuers: 17,
-  /** Single sign-on creates users, whose roles follow their issuer's group map. */
-  ssoUsers: 17,
-  /** `quorate apply` records which directory owns a resource. The records count toward quotas. */
-  directories: 17,
-  /** An overloaded member extends only the leases whose owners may be waiting at it, instead of slowing cluster time. */
-  leaseExtension: 17,
-  /** A member that lacks disk space or memory steps aside if the quorum can do without it, instead of limiting writes. */
-  stepAside: 17,
-  /** Full tables of request IDs, bulk streams, webhook events and outages evict from their largest owner. */
-  fairEviction: 17,
-  /** A token records its creation time and whether its expiry was announced. It can include its user's secrets. */
-  tokenExpiry: 17,
-  /** Versions and releases record the authenticated user and the Git commit, and rollbacks are marked. */
-  provenance: 17,
-  /** An instance can have an origin, which exempts it from its service's default checks. */
-  origins: 17,
-  /** An operator can override an instance's weight. */
-  weightOverrides: 17,
-  /** A reviewer can reject a proposal, which is recorded separately from a withdrawal. */
-  proposalRejection: 17,
-  /** Webhooks have the formats of DingTalk, Feishu and WeCom, and a bot secret. */
-  chatBots: 17,
-  /** Nacos clients can create services, whose records count toward the quotas of their namespace. */
-  nacosServices: 17,
-  /**
-   * Canary analysis judges each service by itself, and undoes a release before it attributes a failure. Steps can wait
-   * for approval, and policies can require traffic.
-   */
-  canaryRules: 18,
-  /**
-   * A restored cluster has an ID that keeps out the members of other eras. A fork pauses open releases, and new
-   * documents and service settings start at version 1 after it.
-   */
-  restoreInPlace: 18,
-  /** The flags and lock index of a Consul key are attached to the key's lease. */
-  leasedItems: 18,
-  /** An issuer can shorten its login sessions and disable the device flow, which older members would ignore. */
-  loginSettings: 18,
-  /** Reviews match a name from single sign-on whatever its punctuation, and after its user is deleted. */
-  namesakes: 18,
-  /** One rule can be narrower than another. Older members would reject the JWTs that match both. */
-  nestedRules: 18,
-  /** Only the proposing member checks that a rule names an account. Older members would reject GitHub's custom subjects. */
-  customSubjects: 18,
-  /** During a partition, self-preservation keeps the last instances of a service, however few they are. */
-  partitionHolds: 18,
-  /** Services have a minimum of usable instances, which operators' drains and status overrides must keep. */
-  minUsable: 19,
-  /** Self-preservation does not keep the instances of a Kubernetes sync, whose leases already outlast an outage. */
-  exportExpiry: 19,
-  /** The change log and the series of usable instances, and the peer query for the documents that a service reads. */
-  changeLog: 19,
-  /** A copied instance keeps the fields of its original's protocol, and its znode has the original service name. */
-  protocolFields: 19,
-  /** A namespace can be frozen. */
-  freezes: 19,
-  /** One publication can roll back several documents and abort releases, and service settings can be rolled back. */
-  undo: 19,
-  /** A document that a bulk write creates gets its content type from its extension. */
-  bulkContentTypes: 19,
-  /**
-   * Remote instances end self-preservation, and count neither toward it nor against an outage. Failover and failback are
-   * events.
-   */
-  regions: 19,
-  /** Releases and their policies can tolerate refusals and slowdowns, and canary analysis tries jobs. */
-  requestOutcomes: 20,
-  /** An analysis result has outside error text only in its quote, so the rest is shown in full to every reader. */
-  separateQuotes: 20,
-  /** The samples of a release's history have its step, and each group's outcomes and durations. */
-  outcomeHistory: 20,
-  /**
-   * The change log has groups, earlier schemas, and entries for deregistrations and administrative changes. Commands can
-   * name the state that they were decided from. A freeze stops more writes, and service settings can override it.
-   */
-  fullTimeline: 20,
-  /** After a restore or a lost quorum, self-preservation keeps no unrenewed instance while another has renewed. */
-  resumption: 20,
-  /** A failing instance that self-preservation keeps becomes suspect when its checks pass again. */
-  heldRecovery: 20,
-  /** Expired remote instances stay as SUSPECT while nothing better exists. */
-  heldCopies: 20,
-  /** A remote instance records how many local ones it replaces, and a sync's own replicas are no failover. */
-  partialFailover: 20,
-  /** A stored evacuation withdraws the local instances of services that have remote ones. */
-  evacuations: 20,
-  /** A namespace can be removed, and with it data keys and settings. New namespaces start above its versions. */
-  namespaceRemoval: 21,
-  /**
-   * An expired token that was in use is kept, so that its denials can name it. Revoking a name removes every token that
-   * has it. Members query each other for renewed client certificates.
-   */
-  expiredCredentials: 21,
-  /** A freeze also stops a retry that canary analysis decided on just before it. */
-  frozenRetries: 21,
-  /** The entries of freezes and of a release's moves record the commit that the request stated. */
-  statedCommits: 21,
-  /** Members list the cluster's conditions. */
-  conditions: 21,
-  /** An evacuation withdraws local instances only while a remote one is healthy, and not for SUSPECT ones. */
-  evacuationFallback: 21,
-  /** Replaced instances are removed soon after a reconnect storm that follows an outage, also those of agents. */
-  stormRecovery: 21,
-  /** A member's check result names the checks that it ran, and is ignored if they have been replaced. */
-  replacedChecks: 22,
-  /** A service that recovers through znodes shortens its holds in the same entry, also on a member that then restarts. */
-  sweptRecovery: 22,
-  /** An administrator can replace the session signing key, which ends all sessions and their streams. */
-  sessionKeyRotation: 22,
-  /** After an outage, an agent's lease tells whether its host has renewed, as an instance's own lease does. */
-  unrenewedHosts: 22,
-  /** Connections that wait at a member without lease clients delay expiry until they are served, and raise no alarm. */
-  backlogWaits: 22,
-  /** The names of recently revoked tokens are kept, so that their denials can name them. */
-  revokedTokens: 22,
-  /** A redaction erases the error texts that may quote the version, and the stored results of requests have none. */
-  redactedQuotes: 22,
-  /** Tokens, passwords, issuers, webhooks, proposals and releases record the credentials that made them. */
-  authorship: 22,
-  /** A fork holds the scheduled proposals until a person resumes them. */
-  heldProposals: 22,
-  /** Each approval discards the earlier ones whose approvers have since lost the permission. */
-  lapsedApprovals: 22,
-  /** A removed namespace is compacted before its name can have a new owner, and its services start without a past. */
-  namespaceHandover: 22,
-  /** Members compare their histories in the peer handshake and on open streams. */
-  oneHistory: 23,
-  /**
-   * Open releases are parsed from their records, so a restart does not change the order of the fields in later ones.
-   * The entry that sets the level also discards what earlier entries have left in memory.
-   */
-  derivedFromStored: 23,
-  /** An instance whose IPv6 address is in brackets has a znode. */
-  bracketedAddresses: 23,
-} as const;
 
-/** The highest feature level that this version supports. */
-export const KNOWN_LEVEL = Math.max(...Object.values(since));
+/** The level of a new cluster's empty state, and the default wherever no level is sent or stored. */
+export const FIRST_LEVEL = 1;
 
 /** The level of the last release. No member serves below it, or accepts a peer that does not support it. */
 export const MIN_LEVEL = 23;
 
-/** The level of a new cluster's empty state, and the default wherever no level is sent or stored. */
-export const FIRST_LEVEL = 1;
+/**
+ * The feature level that introduced each change in replicated behavior since the last release. When the minimum level
+ * rises, the entries that the state machine checks move to src/core/machine/replay-levels.ts, and other checks go.
+ *
+ * Check `machine.level >= since.…` wherever this version differs from the last release:
+ * - when `apply` handles an entry differently, even to fix the result of an existing command;
+ * - when a limit that the state machine enforces changes (see `boundsAt` in src/core/machine/bounds.ts);
+ * - before proposing a new command, writing a new record type, or sending a new message to another member.
+ *
+ * Add each difference with the next level, so that clusters running a commit between two releases also upgrade safely.
+ */
+export const since = {} as const satisfies Record<string, number>;
+
+/** The highest feature level that this version supports. */
+export const KNOWN_LEVEL = Math.max(MIN_LEVEL, ...Object.values<number>(since));

@@ -1,7 +1,7 @@
 /** Encodes the disk writes of one event loop turn into a batch. This is on the hot path of every command. */
 import { assert, unreachable } from '../base/assert.js';
 import { type Index, index } from '../base/ids.js';
-import { since } from '../base/levels.js';
+import { FIRST_LEVEL } from '../base/levels.js';
 import type { Write } from '../core/machine/types.js';
 import type { Entry, HardState } from '../core/raft/types.js';
 import { Level } from '../wire/proto/gen/internal.js';
@@ -46,7 +46,7 @@ export class BatchEncoder {
    */
   entries(batch: DiskBatch, entries: readonly Entry[], lastIndex: Index): number {
     const { out } = this;
-    let level: number = since.first;
+    let level: number = FIRST_LEVEL;
     let expected = entries[0]?.index;
     for (const entry of entries) {
       assert(entry.index === expected, 'the entries of a batch must be contiguous');

@@ -3,7 +3,7 @@
  * shows whether their states are equal. It is not cryptographic: it detects bugs and corruption, not attacks.
  */
 import { assert } from '../base/assert.js';
-import { since } from '../base/levels.js';
+import { replaySince } from '../core/machine/replay-levels.js';
 import { storedRemoved } from '../wire/proto/membership.js';
 import type { AppliedWrites } from './store.js';
 
@@ -48,7 +48,7 @@ export class ChainHash {
     this.number(meta.compactedRevision);
     this.number(meta.clock);
     // Omit the first feature level, so the hash matches that of members that predate feature levels.
-    if (meta.level >= since.level) this.number(meta.level);
+    if (meta.level >= replaySince.level) this.number(meta.level);
     if (meta.compactionCursor !== undefined) {
       for (let i = 0; i < meta.compactionCursor.length; i++) this.mix(meta.compactionCursor.charCodeAt(i));
     }

@@ -4,8 +4,9 @@
  * time and are tested against it.
  */
 import { clusterTime, index, keyOf, type LeaseId, type MemberId, type Principal, revision, term } from '../base/ids.js';
-import { since } from '../base/levels.js';
+import { FIRST_LEVEL } from '../base/levels.js';
 import type { Command } from '../core/machine/commands/all.js';
+import { replaySince } from '../core/machine/replay-levels.js';
 import type { BulkState, LeaseState, OriginState, RequestState, StateMachineMeta } from '../core/machine/types.js';
 import { ERA_RECORD, type Era } from '../core/model/era.js';
 import { type Entry, entryKinds, type HardState, type Membership, type SnapshotMeta } from '../core/raft/types.js';
@@ -95,7 +96,7 @@ export function encodeStoredMeta(state: StoredMeta): Buffer {
     membership: membershipRecord(state.membership),
     versions: state.versions,
     // Omit the first feature level, so the bytes match those of members that predate feature levels.
-    ...(state.level >= since.level && { level: state.level }),
+    ...(state.level >= replaySince.level && { level: state.level }),
   });
 }
 export function decodeStoredMeta(value: Buffer): StoredMeta {
@@ -110,7 +111,7 @@ export function decodeStoredMeta(value: Buffer): StoredMeta {
     chainHash: record.chainHash,
     membership: decodeMembership(record.membership),
     versions: record.versions,
-    level: record.level === 0 ? since.first : record.level,
+    level: record.level === 0 ? FIRST_LEVEL : record.level,
   };
 }
 

@@ -2,8 +2,9 @@
 
 import { execFileSync } from 'node:child_process';
 import { afterAll, describe, expect, it, onTestFinished, vi } from 'vitest';
-import { KNOWN_LEVEL, since } from '../../src/base/levels.js';
+import { KNOWN_LEVEL } from '../../src/base/levels.js';
 import { connect, type RemainingItem } from '../../src/client/index.js';
+import { replaySince } from '../../src/core/machine/replay-levels.js';
 import { callsIn } from '../docs/shell.js';
 import { secret, startMember } from '../server/secrets/fixture.js';
 import { overrideLimit } from '../support/override-limit.js';
@@ -265,7 +266,7 @@ describe('user passwd', () => {
 
 it('records no author below its feature level, and then lists or counts what may be affected', async () => {
   const { replica, person, as, users, listed, remains } = await start();
-  const level = vi.spyOn(since as { authorship: number }, 'authorship', 'get').mockReturnValue(KNOWN_LEVEL + 1);
+  const level = vi.spyOn(replaySince as { authorship: number }, 'authorship', 'get').mockReturnValue(KNOWN_LEVEL + 1);
   onTestFinished(() => level.mockRestore());
   const [ann, eve] = [person('config write prod'), person('admin')];
   await ann.client.auth.createToken('old');

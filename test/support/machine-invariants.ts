@@ -1,9 +1,9 @@
 /** Invariants of the state machine. Tests and simulators check them; a member does not, as all would stop at once. */
 import { assert } from '../../src/base/assert.js';
 import { type Key, NO_LEASE } from '../../src/base/ids.js';
-import { since } from '../../src/base/levels.js';
 import { ABOVE_ALL_KEYS } from '../../src/base/ranges.js';
 import type { Parts } from '../../src/core/machine/parts.js';
+import { replaySince } from '../../src/core/machine/replay-levels.js';
 import type { StateMachine } from '../../src/core/machine/state-machine.js';
 import type { ApplyResult, StateMachineMeta } from '../../src/core/machine/types.js';
 import { configKey, HISTORY_ROOT } from '../../src/core/model/config-keys.js';
@@ -19,7 +19,10 @@ export function checkEntry(machine: StateMachine, { meta, changes }: ApplyResult
   assert(!parts.keys.changed, 'an entry commits its last revision');
   assert(meta.compactedRevision <= meta.revision, 'only existing revisions are compacted');
   assert(parts.touchedWithCopies.size === 0, 'no service is left to the next entry');
-  assert(meta.level < since.sweptRecovery || parts.touchedWithSuspects.size === 0, 'no hold is left to the next entry');
+  assert(
+    meta.level < replaySince.sweptRecovery || parts.touchedWithSuspects.size === 0,
+    'no hold is left to the next entry',
+  );
   for (const field of ['revision', 'compactedRevision', 'clock', 'level'] as const)
     assert(!before || meta[field] >= before[field], `the ${field} never decreases`);
   let last = before?.revision ?? 0;

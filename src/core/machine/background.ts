@@ -4,7 +4,6 @@
  */
 
 import type { ClusterTime } from '../../base/ids.js';
-import { since } from '../../base/levels.js';
 import type { ZnodeEvent } from '../model/znode.js';
 import type { Batch } from './batch.js';
 import type { Journal } from './kv/journal.js';
@@ -16,6 +15,7 @@ import { settleEvacuations } from './registry/evacuating.js';
 import { continueHealthResets } from './registry/passing.js';
 import { releaseRemoteInstances } from './registry/remote-preservation.js';
 import { releaseUnrenewed } from './registry/unrenewed.js';
+import { replaySince } from './replay-levels.js';
 
 /** Returns the znode events of the whole entry, because changes to instances also change the znodes that mirror them. */
 export function runBackgroundWork(
@@ -43,7 +43,7 @@ function expireLeases(parts: Parts, batch: Batch, previousClock: ClusterTime): v
 
 function updateInstances(parts: Parts, previousLevel: number): void {
   continueHealthResets(parts);
-  if (previousLevel < since.bracketedAddresses && parts.level >= since.bracketedAddresses)
+  if (previousLevel < replaySince.bracketedAddresses && parts.level >= replaySince.bracketedAddresses)
     parts.discovery.restartSweep();
   parts.discovery.continueSweep();
   // The steps before it can add local instances, or change whether a healthy remote one exists.
@@ -53,12 +53,12 @@ function updateInstances(parts: Parts, previousLevel: number): void {
 /** Covers the services that have changed since expiry. The next entry removes the instances, but cannot know them. */
 function shortenHolds(parts: Parts): void {
   releaseRemoteInstances(parts);
-  if (parts.level >= since.sweptRecovery) parts.services.shortenRecoveredHolds(parts.clock);
+  if (parts.level >= replaySince.sweptRecovery) parts.services.shortenRecoveredHolds(parts.clock);
 }
 
 /** Writes no key. The limit sees all the new revisions, and the scrub starts on what it compacts. */
 function trimHistory(parts: Parts, { changes }: Pick<Journal, 'changes'>): void {
   compactReused(parts, changes);
-  if (parts.level >= since.quotaCeilings) limitHistory(parts, changes);
+  if (parts.level >= replaySince.quotaCeilings) limitHistory(parts, changes);
   parts.compaction.scrub(parts.batchIndex, (tenant) => nextFloor(parts, tenant));
 }

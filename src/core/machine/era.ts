@@ -7,14 +7,14 @@
  */
 
 import { revision as revisionOf } from '../../base/ids.js';
-import { since } from '../../base/levels.js';
-import { ERA_RECORD, type Era, type EraStart, noEra } from '../model/era.js';
+import { ERA_RECORD, type Era, type EraStart, forkRevision, noEra } from '../model/era.js';
 import { SKIPPED_REVISIONS_RECORD } from '../model/skipped-revisions.js';
 import { RecordMap } from './auth/record-map.js';
 import type { DocumentVersions } from './config/document-versions.js';
 import type { Compaction } from './kv/compaction.js';
 import type { Journal } from './kv/journal.js';
 import type { KeySpace } from './kv/key-space.js';
+import { replaySince } from './replay-levels.js';
 
 /** The parts of the state machine that a fork needs. */
 interface Forked {
@@ -78,11 +78,21 @@ function fork({ keys, compaction, documents, level }: Forked, from: Era, atMs: n
   keys.revision = revisionOf(skip(revisions, after, atMs, imported));
   compaction.begin(keys.revision);
   const versionFloor = skip(versions, Math.max(from.versionFloor, documents.highestVersion()), atMs);
-  const gap = { after, before: keys.revision, ...(level >= since.restoreInPlace && { versionFloor }) };
+  const gap = { after, before: keys.revision, ...(level >= replaySince.restoreInPlace && { versionFloor }) };
   return { gaps: [...from.gaps, gap].slice(-MAX_GAPS), versionFloor };
 }
 
 function skip({ perSecond, max, margin }: Counter, used: number, atMs: number, offset = 0): number {
   const byClock = Math.min(max, offset + Math.floor(((atMs - EPOCH_MS) / 1_000) * perSecond));
   return byClock > used ? byClock : used + margin;
+}
+
+/**
+ * Returns the number that a new version must exceed. Something that was created after the last fork counts from 1,
+ * because programs rely on that.
+ * @param writtenAt the revision of the previous version, or undefined if there is none
+ */
+export function floorOfNextVersion(era: Era, level: number, writtenAt: number | undefined): number {
+  const isInherited = writtenAt !== undefined && writtenAt < forkRevision(era);
+  return isInherited || level < replaySince.restoreInPlace ? era.versionFloor : 0;
 }

@@ -1,9 +1,9 @@
 /** Command errors. They are returned as values, because applying an entry must never throw on bad client input. */
 
 import { QuorateError, type Reason } from '../../base/errors.js';
-import { since } from '../../base/levels.js';
 import { displayText } from '../model/messages/display.js';
-import { type Message, storedAt, withoutQuote } from '../model/messages/message.js';
+import { legacyText, type Message, withoutQuote } from '../model/messages/message.js';
+import { replaySince } from './replay-levels.js';
 import type { ErrorResult, Result } from './types.js';
 
 const NO_METADATA: Readonly<Record<string, string>> = {};
@@ -21,6 +21,11 @@ export function levelTooLow(text: string): ErrorResult {
   return { kind: 'error', reason: 'LEVEL_NOT_KNOWN', message: text, metadata: NO_METADATA };
 }
 
+/** Converts a message to the form in which it is stored at a feature level. */
+export function storedAt(level: number, stored: string): string {
+  return level >= replaySince.messageIds ? stored : legacyText(stored);
+}
+
 /** Returns the result as it is stored at a feature level. */
 export function forStorage<Stored extends Result>(result: Stored, level: number): Stored {
   return result.kind === 'error' ? { ...result, message: storedAt(level, result.message) } : result;
@@ -28,7 +33,7 @@ export function forStorage<Stored extends Result>(result: Stored, level: number)
 
 /** Returns a stored result as it is kept for retries: without quoted error text, which a redaction would not reach. */
 export function forRetries<Stored extends Result>(result: Stored, level: number): Stored {
-  if (result.kind !== 'error' || level < since.redactedQuotes) return result;
+  if (result.kind !== 'error' || level < replaySince.redactedQuotes) return result;
   const mayQuote = result.reason === 'TAKEN_BACK' || result.reason === 'PROPOSAL_OUTDATED';
   return mayQuote ? { ...result, message: withoutQuote(result.message) } : result;
 }

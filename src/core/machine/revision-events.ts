@@ -1,8 +1,9 @@
 /** Derives the change log's entries and the webhooks' events from a revision's records, so that no command emits them. */
-import { since } from '../../base/levels.js';
+
 import { RESERVED_ROOT } from '../../base/ranges.js';
 import type { ChangeLog } from './changes/change-log.js';
 import type { Parts } from './parts.js';
+import { replaySince } from './replay-levels.js';
 import type { KeyChange } from './types.js';
 
 /** Call this for every revision. One of raw keys costs only a prefix check. */
@@ -11,7 +12,7 @@ export function deriveEvents(
   log: ChangeLog,
   changes: readonly KeyChange[],
 ): void {
-  const isLogged = level >= since.changeLog;
+  const isLogged = level >= replaySince.changeLog;
   const hasWebhooks = webhooks.all.length > 0;
   if (hasWebhooks) webhooks.now();
   if (!changes.some(({ current }) => current.key.startsWith(RESERVED_ROOT))) return;

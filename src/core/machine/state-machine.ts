@@ -20,7 +20,7 @@ import {
   type Term,
   term as termOf,
 } from '../../base/ids.js';
-import { since } from '../../base/levels.js';
+import { FIRST_LEVEL } from '../../base/levels.js';
 import { type ConfigVersion, configKey } from '../model/config-keys.js';
 import type { Era, EraStart } from '../model/era.js';
 import type { Evacuation } from '../model/evacuation.js';
@@ -78,6 +78,7 @@ import { type OnLostHost, replacedOnLostHosts } from './registry/unrenewed.js';
 import { checkRelease } from './releases/releasing.js';
 import { pauseRevivedReleases } from './releases/revived.js';
 import { ReleaseTable } from './releases/table.js';
+import { replaySince } from './replay-levels.js';
 import { deriveEvents } from './revision-events.js';
 import type {
   ApplyResult,
@@ -154,12 +155,12 @@ export class StateMachine {
   constructor(options: StateMachineOptions) {
     this.boundsAt = options.boundsAt ?? boundsAt;
     this.maxResultBytes = options.maxResultBytes ?? Number.POSITIVE_INFINITY;
-    const bounds = { ...this.boundsAt(since.first) };
+    const bounds = { ...this.boundsAt(FIRST_LEVEL) };
     const level = () => this.parts.level;
     const entry = () => this.parts;
     const leases = new LeaseTable(this.journal, () => this.parts.via);
     // Without authentication, the user in a stored name proves nothing.
-    const isFair = () => this.level >= since.fairEviction && this.auth.enabled;
+    const isFair = () => this.level >= replaySince.fairEviction && this.auth.enabled;
     this.deduplication = new RequestDeduplication(this.journal, bounds, isFair);
     const services = new ServiceTable(leases, level, entry);
     this.keys = new KeySpace(options.reader, options.cacheBytes, leases, services, this.journal);
@@ -190,7 +191,7 @@ export class StateMachine {
       resumption: new ResumptionTable(this.journal),
       era,
       rules: new ConfigRules(this.keys),
-      level: since.first,
+      level: FIRST_LEVEL,
       bounds,
       clock: clusterTime(0),
       wallMs: 0,
@@ -228,7 +229,7 @@ export class StateMachine {
   get resumption(): Resumption | undefined {
     return this.parts.resumption.last;
   }
-  /** See registry/unrenewed.ts. Requires feature level `since.unrenewedHosts`. */
+  /** See registry/unrenewed.ts. Requires feature level `replaySince.unrenewedHosts`. */
   replacedOnLostHosts(lost: readonly OnLostHost[]): Key[] {
     return replacedOnLostHosts(this.parts, lost);
   }
@@ -407,7 +408,7 @@ export class StateMachine {
     parts.batchIndex = batch.index;
     this.appliedTerm = batch.term;
     if (batch.level !== undefined && batch.level > parts.level) this.raiseLevel(batch.level);
-    if (batch.era && parts.level >= since.eras) this.startEra(batch.era, batch.term);
+    if (batch.era && parts.level >= replaySince.eras) this.startEra(batch.era, batch.term);
     if (batch.membership) this.log.onMembership(batch.membership);
     if (batch.clock > parts.clock) parts.clock = batch.clock;
     parts.wallMs = batch.wallMs;
@@ -433,15 +434,15 @@ export class StateMachine {
     this.keys.pending.endBatch(parts.batchIndex);
     Object.assign(parts, newEntryState());
     // Lower levels leave the services that changed after expiry to the next entry, although a restart loses them.
-    if (parts.level < since.sweptRecovery) parts.touchedWithSuspects = touchedWithSuspects;
+    if (parts.level < replaySince.sweptRecovery) parts.touchedWithSuspects = touchedWithSuspects;
   }
 
   private raiseLevel(level: number): void {
     this.parts.level = level;
     Object.assign(this.parts.bounds, this.boundsAt(level));
     this.parts.instances.forget();
-    if (level >= since.evacuationFallback) this.parts.services.onLevelRaised();
-    if (level < since.derivedFromStored) return;
+    if (level >= replaySince.evacuationFallback) this.parts.services.onLevelRaised();
+    if (level < replaySince.derivedFromStored) return;
     // Lower levels leave memory that differs between the members that have restarted and the others.
     this.parts.releases.reparseOpen();
     this.parts.touchedWithSuspects.clear();
@@ -449,7 +450,7 @@ export class StateMachine {
 
   private applyRun(run: CommandRun, outcomes: { sequence: number; outcome: Outcome }[] | undefined): void {
     const { requests } = run;
-    this.parts.via = this.level >= since.leaseExtension ? run.member : undefined;
+    this.parts.via = this.level >= replaySince.leaseExtension ? run.member : undefined;
     for (let i = this.origins.accept(run); i < requests.length; i++) {
       const request = requests[i];
       if (request === undefined) continue;
@@ -469,7 +470,7 @@ export class StateMachine {
   /** Runs a request that has an id, or returns the cached outcome if it has already been applied. */
   private applyOnce(request: CommandRequest): Outcome {
     const { requestId, command } = request;
-    const fingerprint = this.level >= since.requestFingerprints ? request.fingerprint : undefined;
+    const fingerprint = this.level >= replaySince.requestFingerprints ? request.fingerprint : undefined;
     const name = scopeToUser(this.auth, this.parts.principal, requestId);
     const known = this.deduplication.find(name);
     if (known !== undefined) {

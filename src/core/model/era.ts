@@ -5,8 +5,6 @@
  * Stored formats and the API keep an older name for it, as in `timeline_id`.
  */
 
-import { since } from '../../base/levels.js';
-
 /** The name of the era's record, which is stored outside the key space. */
 export const ERA_RECORD = 'timeline/';
 
@@ -71,14 +69,4 @@ export function forkRevision({ gaps }: Era): number {
 export function versionFloorAt({ gaps, versionFloor }: Era, revision: number): number {
   const gap = gaps.findLast(({ before }) => before <= revision);
   return gap && gap === gaps.at(-1) ? versionFloor : (gap?.versionFloor ?? 0);
-}
-
-/**
- * Returns the number that a new version must exceed. Something that was created after the last fork counts from 1,
- * because programs rely on that.
- * @param writtenAt the revision of the previous version, or undefined if there is none
- */
-export function floorOfNextVersion(era: Era, level: number, writtenAt: number | undefined): number {
-  const isInherited = writtenAt !== undefined && writtenAt < forkRevision(era);
-  return isInherited || level < since.restoreInPlace ? era.versionFloor : 0;
 }

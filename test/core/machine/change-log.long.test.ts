@@ -1,9 +1,10 @@
 import { describe, expect, it } from 'vitest';
-import { KNOWN_LEVEL, since } from '../../../src/base/levels.js';
+import { KNOWN_LEVEL } from '../../../src/base/levels.js';
 import { limits } from '../../../src/base/limits.js';
 import { seededRandom } from '../../../src/base/random.js';
 import type { Bounds } from '../../../src/core/machine/bounds.js';
 import type { Command } from '../../../src/core/machine/commands/all.js';
+import { replaySince } from '../../../src/core/machine/replay-levels.js';
 import type { StateMachine } from '../../../src/core/machine/state-machine.js';
 import { declineOf } from '../../../src/server/changes/decline.js';
 import {
@@ -154,10 +155,10 @@ describe('entries', () => {
 
   it('start with the feature level', () => {
     const driver = new LogDriver();
-    driver.level = since.changeLog - 1;
+    driver.level = replaySince.changeLog - 1;
     driver.all(write('prod/a', '1'));
     driver.start('a', { version: '1' });
-    driver.level = since.changeLog;
+    driver.level = replaySince.changeLog;
     driver.all(deregister('a'));
     expect(driver.actions).toEqual(['outage down']);
   });

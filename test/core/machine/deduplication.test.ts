@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { since } from '../../../src/base/levels.js';
 import { limits } from '../../../src/base/limits.js';
+import { replaySince } from '../../../src/core/machine/replay-levels.js';
 import { document, grant, keepAlive, leaseId, publish, put, range, register, txn } from './builders.js';
 import { batchFor, Driver } from './driver.js';
 
@@ -41,8 +41,8 @@ test('a retry returns the original error even if the command would now succeed',
 });
 
 test.each([
-  [since.requestFingerprints - 1, 'put'],
-  [since.requestFingerprints, 'error'],
+  [replaySince.requestFingerprints - 1, 'put'],
+  [replaySince.requestFingerprints, 'error'],
 ])('at level %i, a request with the same ID and another fingerprint gets a %s result', (level, kind) => {
   const driver = new Driver();
   driver.level = level;
@@ -53,8 +53,8 @@ test.each([
 });
 
 test.each([
-  [since.messageIds - 1, 'there is no lease 77'],
-  [since.messageIds, '["leaseNotFound","77"]'],
+  [replaySince.messageIds - 1, 'there is no lease 77'],
+  [replaySince.messageIds, '["leaseNotFound","77"]'],
 ])('at level %i, stores an error as %s', (level, message) => {
   const driver = new Driver();
   driver.level = level;

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { index, revision, term } from '../../../src/base/ids.js';
-import { since } from '../../../src/base/levels.js';
+import { replaySince } from '../../../src/core/machine/replay-levels.js';
 import { isAbandonedRevision } from '../../../src/core/model/era.js';
 import { Driver } from './driver.js';
 import { begin, move } from './release-builders.js';
@@ -16,7 +16,7 @@ function original(): Driver {
   return driver;
 }
 
-function start(driver: Driver, atMs: number, followsLoss = true, level: number = since.restoreInPlace): void {
+function start(driver: Driver, atMs: number, followsLoss = true, level: number = replaySince.restoreInPlace): void {
   const { appliedIndex, clock } = driver.machine;
   const entry = { index: index(appliedIndex + 1), term: term(1), clock, wallMs: 0, runs: [] };
   driver.apply({ ...entry, level, era: { id: atMs + 1, atMs, followsLoss } });
@@ -90,7 +90,7 @@ test('a document that is created after a fork counts from 1, under tags that no 
 
 test('at the feature level of 0.4.0, a new document skips ahead too', () => {
   const driver = new Driver();
-  start(driver, today, true, since.eras);
+  start(driver, today, true, replaySince.eras);
   expect(publish(driver)).toBeGreaterThan(1_000_000);
 });
 

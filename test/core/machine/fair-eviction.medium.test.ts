@@ -2,19 +2,19 @@
 import { describe, expect, it } from 'vitest';
 import { present } from '../../../src/base/assert.js';
 import { MEMBER } from '../../../src/base/ids.js';
-import { since } from '../../../src/base/levels.js';
 import { limits } from '../../../src/base/limits.js';
 import type { CommandRequest } from '../../../src/core/machine/batch.js';
 import type { Bounds } from '../../../src/core/machine/bounds.js';
 import type { Command } from '../../../src/core/machine/commands/all.js';
 import type { AuthChange } from '../../../src/core/machine/commands/change-auth.js';
+import { replaySince } from '../../../src/core/machine/replay-levels.js';
 import type { QueuedEvent } from '../../../src/core/model/webhook-event.js';
 import { bulk, deregister, document, publish, put, register } from './builders.js';
 import { batchFor, Driver } from './driver.js';
 import { createWebhook } from './webhook-builders.js';
 
 /** Applies every request to a restarted copy as well, which must write the same records. */
-function start(bounds: Partial<Bounds>, level: number = since.fairEviction, hasUsers = true) {
+function start(bounds: Partial<Bounds>, level: number = replaySince.fairEviction, hasUsers = true) {
   const driver = new Driver(0, { ...limits, ...bounds });
   driver.level = level;
   driver.advance(0);
@@ -40,8 +40,8 @@ function start(bounds: Partial<Bounds>, level: number = since.fairEviction, hasU
 const flood = Array.from({ length: 12 }, (_, n) => `flood-${n}`);
 
 describe.each([
-  [since.fairEviction, true],
-  [since.fairEviction - 1, false],
+  [replaySince.fairEviction, true],
+  [replaySince.fairEviction - 1, false],
 ])('at feature level %i, a flood', (level, isFair) => {
   const verb = isFair ? 'spares' : 'evicts';
 
@@ -112,7 +112,7 @@ describe.each([
 });
 
 it('evicts the oldest request ID while authentication is disabled, whatever the IDs look like', () => {
-  const { driver, member } = start({ requestsKept: 3 }, since.fairEviction, false);
+  const { driver, member } = start({ requestsKept: 3 }, replaySince.fairEviction, false);
   for (const id of ['9:a', 'b', 'c', '8:d']) member(put('key', id), id);
   expect([...driver.storage.requests.keys()]).toEqual(['b', 'c', '8:d']);
 });

@@ -1,6 +1,6 @@
 import { beforeEach, expect, it } from 'vitest';
-import { since } from '../../../src/base/levels.js';
 import type { Command } from '../../../src/core/machine/commands/all.js';
+import { replaySince } from '../../../src/core/machine/replay-levels.js';
 import type { ProposalTerms } from '../../../src/core/model/proposal.js';
 import { isSuspended } from '../../../src/core/model/releases/release.js';
 import { publish, putService, rollback } from './builders.js';
@@ -89,8 +89,8 @@ it('lets canary analysis roll back, and people pause and abort but not resume', 
 });
 
 it.each([
-  [since.frozenRetries, true],
-  [since.frozenRetries - 1, false],
+  [replaySince.frozenRetries, true],
+  [replaySince.frozenRetries - 1, false],
 ])('at feature level %i, stops a retry that was decided before it: %s', (level, staysSuspended) => {
   driver = Object.assign(new ReleaseDriver(), { level });
   const id = driver.begin({ a: 'new' });

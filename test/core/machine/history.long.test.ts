@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
-import { since } from '../../../src/base/levels.js';
 import { limits } from '../../../src/base/limits.js';
 import { seededRandom } from '../../../src/base/random.js';
 import type { ConfigPurgeCommand } from '../../../src/core/machine/commands/config-purge.js';
+import { replaySince } from '../../../src/core/machine/replay-levels.js';
 import type { StateMachine } from '../../../src/core/machine/state-machine.js';
 import { at, compact, publish, rollback, text } from './builders.js';
 import { begin, changes, move, ReleaseDriver } from './release-builders.js';
@@ -65,7 +65,7 @@ describe('aborted versions', () => {
   });
 
   it('count as stable versions below the required feature level', () => {
-    const driver = Object.assign(new HistoryDriver(), { level: since.stableHistory - 1 });
+    const driver = Object.assign(new HistoryDriver(), { level: replaySince.stableHistory - 1 });
     driver.put({ a: 'good' });
     driver.abort(keptVersions);
     driver.put({ a: 'newer' });

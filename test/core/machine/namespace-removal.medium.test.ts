@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
 import type { Key } from '../../../src/base/ids.js';
-import { since } from '../../../src/base/levels.js';
 import { seededRandom } from '../../../src/base/random.js';
 import type { Command } from '../../../src/core/machine/commands/all.js';
+import { replaySince } from '../../../src/core/machine/replay-levels.js';
 import type { StateMachine } from '../../../src/core/machine/state-machine.js';
 import { configKey } from '../../../src/core/model/config-keys.js';
 import { at, compact, document, publish, putService, register } from './builders.js';
@@ -15,7 +15,7 @@ const keysOf = (machine: StateMachine) =>
   machine.keysAt({ key: '/quorate/' as Key, end: '/quorate0' as Key, revision: at(0), limit: 10_000 }).keys;
 
 class RemovalDriver extends ReleaseDriver {
-  override level = since.namespaceRemoval as number;
+  override level = replaySince.namespaceRemoval as number;
 
   removal(namespace: string, documents = documentsOf(this.machine, namespace)): Command {
     return { kind: 'removeNamespace', namespace, documents, finish };
@@ -32,11 +32,11 @@ class RemovalDriver extends ReleaseDriver {
 }
 
 it.each([
-  [1, since.namespaceRemoval],
-  [2, since.namespaceRemoval],
-  [3, since.namespaceRemoval],
-  [4, since.namespaceHandover],
-  [5, since.namespaceHandover],
+  [1, replaySince.namespaceRemoval],
+  [2, replaySince.namespaceRemoval],
+  [3, replaySince.namespaceRemoval],
+  [4, replaySince.namespaceHandover],
+  [5, replaySince.namespaceHandover],
 ])('seed %i at level %i: nothing remains, no version repeats, and a restart agrees', (seed, level) => {
   const random = seededRandom(seed);
   const pick = <T>(items: readonly T[]) => items[Math.floor(random() * items.length)] as T;
@@ -91,8 +91,8 @@ it.each([
 });
 
 it.each([
-  [since.namespaceRemoval, false],
-  [since.namespaceHandover, true],
+  [replaySince.namespaceRemoval, false],
+  [replaySince.namespaceHandover, true],
 ])('at level %i, a name that is used again after a restart has lost its old revisions: %s', (level, isCompacted) => {
   const driver = Object.assign(new RemovalDriver(), { level });
   driver.put('pr/a');
@@ -128,6 +128,6 @@ it.each<[string, (driver: RemovalDriver) => unknown]>([
 
 it('is rejected below its feature level', () => {
   const driver = new RemovalDriver();
-  driver.level = since.namespaceRemoval - 1;
+  driver.level = replaySince.namespaceRemoval - 1;
   expect(driver.rejected(driver.removal('prod')).reason).toBe('LEVEL_NOT_KNOWN');
 });

@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
-import { since } from '../../../src/base/levels.js';
 import { limits } from '../../../src/base/limits.js';
 import type { ProposalMoveCommand } from '../../../src/core/machine/commands/proposal-move.js';
 import type { ProposeCommand } from '../../../src/core/machine/commands/propose.js';
+import { replaySince } from '../../../src/core/machine/replay-levels.js';
 import { publish } from './builders.js';
 import { changes, ReleaseDriver } from './release-builders.js';
 
@@ -18,7 +18,7 @@ function withdraw(id: number): ProposalMoveCommand {
 }
 
 it('rejects proposals below the required feature level', () => {
-  const driver = Object.assign(new ReleaseDriver(), { level: since.proposals - 1 });
+  const driver = Object.assign(new ReleaseDriver(), { level: replaySince.proposals - 1 });
   expect(driver.rejected(propose).reason).toBe('LEVEL_NOT_KNOWN');
   expect(driver.rejected({ kind: 'putNamespace', namespace: 'prod', change: { approvals: 1 } }).reason).toBe(
     'LEVEL_NOT_KNOWN',

@@ -1,6 +1,6 @@
 /** A redaction erases the error texts that may quote the version. */
 import { expect, it } from 'vitest';
-import { since } from '../../../src/base/levels.js';
+import { replaySince } from '../../../src/core/machine/replay-levels.js';
 import { message, quoting } from '../../../src/core/model/messages/message.js';
 import { withReleaseChanges } from '../../../src/server/releases/changes.js';
 import { at, bulk, compact, publish } from './builders.js';
@@ -42,8 +42,8 @@ function withQuotes(level: number) {
 }
 
 it.each([
-  [since.redactedQuotes - 1, ['bulk', 'judgement', 'release', 'request']],
-  [since.redactedQuotes, []],
+  [replaySince.redactedQuotes - 1, ['bulk', 'judgement', 'release', 'request']],
+  [replaySince.redactedQuotes, []],
 ])('at level %i, leaves a quote in %j', (level, places) => {
   const driver = withQuotes(level);
   driver.ok(forget(2), 'configPublish');
@@ -51,9 +51,9 @@ it.each([
 });
 
 it('erases the quotes that a redaction before the upgrade has left, when it is repeated', () => {
-  const driver = withQuotes(since.redactedQuotes - 1);
+  const driver = withQuotes(replaySince.redactedQuotes - 1);
   driver.ok(forget(2), 'configPublish');
-  driver.level = since.redactedQuotes;
+  driver.level = replaySince.redactedQuotes;
   driver.advance(3_600_000);
   driver.ok(forget(2), 'configPublish');
   expect(placesOf(driver, quote)).toEqual([]);
@@ -75,7 +75,7 @@ it('erases the quote from a proposal that the rollback has stopped', () => {
 });
 
 it('erases quotes of the stable version, keeps those of other releases, and restarts to the same state', () => {
-  const driver = withQuotes(since.redactedQuotes);
+  const driver = withQuotes(replaySince.redactedQuotes);
   driver.run(publish(changes({ a: 'next' })));
   const later = rollBack(driver, 'worse', 'unrelated');
   const facts = ({ releases, documents }: ReturnType<ReleaseDriver['rebuilt']>) => ({

@@ -3,8 +3,8 @@
 import { expect, it } from 'vitest';
 import { present } from '../../../src/base/assert.js';
 import { MEMBER } from '../../../src/base/ids.js';
-import { since } from '../../../src/base/levels.js';
 import type { Command } from '../../../src/core/machine/commands/all.js';
+import { replaySince } from '../../../src/core/machine/replay-levels.js';
 import type { StateMachine } from '../../../src/core/machine/state-machine.js';
 import { isSuspended } from '../../../src/core/model/releases/release.js';
 import { publish } from './builders.js';
@@ -43,17 +43,17 @@ function recordsAfter(abort: (id: number) => Command, level: number, raisedTo = 
 
 for (const [way, abort] of Object.entries(ways)) {
   it(`writes the same record after a restart when ${way} aborts a suspended release`, () => {
-    const [running, restarted] = recordsAfter(abort, since.derivedFromStored);
+    const [running, restarted] = recordsAfter(abort, replaySince.derivedFromStored);
     expect(running).toBe(restarted);
   });
 
   it(`does so for ${way} if the release was suspended before the feature level rose`, () => {
-    const [running, restarted] = recordsAfter(abort, since.derivedFromStored - 1, since.derivedFromStored);
+    const [running, restarted] = recordsAfter(abort, replaySince.derivedFromStored - 1, replaySince.derivedFromStored);
     expect(running).toBe(restarted);
   });
 
   it(`keeps the bytes of the released levels for ${way}`, () => {
-    const [running, restarted] = recordsAfter(abort, since.derivedFromStored - 1);
+    const [running, restarted] = recordsAfter(abort, replaySince.derivedFromStored - 1);
     expect(running).toMatch(/"movedByUser".*"undo"/);
     expect(restarted).toMatch(/"undo".*"movedByUser"/);
   });

@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
 import { present } from '../../../src/base/assert.js';
-import { since } from '../../../src/base/levels.js';
 import { limits } from '../../../src/base/limits.js';
 import type { AuthChange } from '../../../src/core/machine/commands/change-auth.js';
+import { replaySince } from '../../../src/core/machine/replay-levels.js';
 import { overrideLimit } from '../../support/override-limit.js';
 import { Driver, WALL } from './driver.js';
 
@@ -25,8 +25,8 @@ function atLevel(level: number) {
 }
 
 it.each([
-  [since.expiredCredentials - 1, ['b']],
-  [since.expiredCredentials, []],
+  [replaySince.expiredCredentials - 1, ['b']],
+  [replaySince.expiredCredentials, []],
 ])('at level %i, revoking a name that two tokens have leaves %j', (level, left) => {
   const { driver, tokens, change, add, hashes } = atLevel(level);
   add('a', 1_000);
@@ -38,7 +38,7 @@ it.each([
 
 it('keeps the latest expired tokens that were in use, until they are replaced or old', () => {
   overrideLimit('expiredTokens', 2);
-  const { driver, change, add, hashes } = atLevel(since.expiredCredentials);
+  const { driver, change, add, hashes } = atLevel(replaySince.expiredCredentials);
   for (const [at, name] of ['a', 'b', 'c', 'unused'].entries()) add(name, 1_000 + at);
   for (const sha256 of ['a', 'b', 'c']) change({ action: 'announceExpiry', sha256 });
   driver.advance(2_000);
@@ -52,8 +52,8 @@ it('keeps the latest expired tokens that were in use, until they are replaced or
 });
 
 it.each([
-  [since.revokedTokens - 1, undefined],
-  [since.revokedTokens, 'a'],
+  [replaySince.revokedTokens - 1, undefined],
+  [replaySince.revokedTokens, 'a'],
 ])('at level %i, the name of a revoked token is %s, also after a restart', (level, name) => {
   const { driver, change, add } = atLevel(level);
   for (const each of ['a', 'b']) add(each, 1_000);
@@ -64,7 +64,7 @@ it.each([
 
 it('keeps the names of revoked tokens for a while, at the expense of the user with the most', () => {
   overrideLimit('revokedTokens', 3);
-  const { driver, change, add } = atLevel(since.revokedTokens);
+  const { driver, change, add } = atLevel(replaySince.revokedTokens);
   const all = ['leaked', 'a', 'b', 'c', 'd', 'e'];
   const known = (nowMs = WALL) => all.filter((hash) => driver.machine.auth.revokedTokens.find(hash, nowMs));
   const revoke = (name: string) => {

@@ -1,12 +1,13 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { present } from '../../../src/base/assert.js';
 import { MEMBER } from '../../../src/base/ids.js';
-import { KNOWN_LEVEL, since } from '../../../src/base/levels.js';
+import { KNOWN_LEVEL } from '../../../src/base/levels.js';
 import { limits } from '../../../src/base/limits.js';
 import type { Bounds } from '../../../src/core/machine/bounds.js';
 import type { Command } from '../../../src/core/machine/commands/all.js';
 import type { WebhookUpdate } from '../../../src/core/machine/commands/change-webhook.js';
 import type { WebhookReport } from '../../../src/core/machine/commands/webhook-report.js';
+import { replaySince } from '../../../src/core/machine/replay-levels.js';
 import type { StateMachine } from '../../../src/core/machine/state-machine.js';
 import { KEYED_HASH } from '../../../src/core/model/secret.js';
 import type { QueuedEvent } from '../../../src/core/model/webhook-event.js';
@@ -307,7 +308,7 @@ it('rejects what it cannot apply', () => {
     { kind: 'webhookReport', report: 'alarms', raised: [], cleared: [] } as const,
   ].map((command) => driver.rejected(command).reason);
   expect(reasons).toEqual(['WEBHOOK_EXISTS', 'TOO_MANY_WEBHOOKS', 'WEBHOOK_NOT_FOUND', 'PERMISSION_DENIED']);
-  driver = Object.assign(new ReleaseDriver(), { level: since.webhooks - 1 });
+  driver = Object.assign(new ReleaseDriver(), { level: replaySince.webhooks - 1 });
   expect(driver.rejected(createWebhook('early')).reason).toBe('LEVEL_NOT_KNOWN');
   driver.level = KNOWN_LEVEL;
   driver.ok(createWebhook('early'), 'ok');

@@ -1,9 +1,9 @@
 /** The znode tree stays consistent, whichever protocols write it. */
 import { expect, test } from 'vitest';
 import { clusterTime, type Key } from '../../../src/base/ids.js';
-import { since } from '../../../src/base/levels.js';
 import { seededRandom } from '../../../src/base/random.js';
 import type { Command } from '../../../src/core/machine/commands/all.js';
+import { replaySince } from '../../../src/core/machine/replay-levels.js';
 import type { StateMachine } from '../../../src/core/machine/state-machine.js';
 import { EventType, type ZnodeOperation } from '../../../src/core/model/znode.js';
 import { OPEN_ACL } from '../../../src/core/model/znode-acl.js';
@@ -70,7 +70,7 @@ test.each(chosenSeeds([0, 1, 2]))(
     const dice = new RandomCalls(seededRandom(seed), '');
     const driver = new Driver();
     const { machine } = driver;
-    driver.level = since.znodes;
+    driver.level = replaySince.znodes;
     driver.run(open);
     const byEvents = new Set(pathsOf(machine));
     for (let step = 1; step < 200; step++) {
@@ -93,7 +93,7 @@ test.each(chosenSeeds([0, 1, 2]))(
 
 test('rejects sessions below the required feature level, and builds no tree without a session', () => {
   const driver = new Driver();
-  driver.level = since.znodes - 1;
+  driver.level = replaySince.znodes - 1;
   expect(driver.rejected(open).reason).toBe('LEVEL_NOT_KNOWN');
   driver.run(put('/a/b', 'v'));
   expect(driver.machine.znodes.memoryBytes).toBe(0);

@@ -1,8 +1,8 @@
 /** The blocking index moves with the result, and not with compactions. */
 import { expect, it, onTestFinished } from 'vitest';
-import { since } from '../../../src/base/levels.js';
 import { silentLog } from '../../../src/base/log.js';
 import { connect } from '../../../src/client/index.js';
+import { replaySince } from '../../../src/core/machine/replay-levels.js';
 import { mountRoot } from '../../../src/core/model/consul-keys.js';
 import { keysUnder } from '../../../src/protocols/consul/kv/mounts.js';
 import { compact, del, put } from '../../core/machine/builders.js';
@@ -99,7 +99,7 @@ it("a mount's consumer stays up to date with an index from before a compaction",
 });
 
 it('a deletion that was compacted at an earlier feature level still counts', async () => {
-  const replica = new FakeReplica({ level: since.graveyard - 1 });
+  const replica = new FakeReplica({ level: replaySince.graveyard - 1 });
   for (const command of [put('app/a', 'v'), put('app/b', 'v'), del('app/b'), put('last', 'v'), compact(0)])
     replica.apply(command);
   replica.upgrade();

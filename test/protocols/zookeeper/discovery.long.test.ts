@@ -3,10 +3,10 @@
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { present } from '../../../src/base/assert.js';
 import type { MemberId } from '../../../src/base/ids.js';
-import { since } from '../../../src/base/levels.js';
 import { silentLog } from '../../../src/base/log.js';
 import type { BasePath } from '../../../src/base/settings/base-paths.js';
 import { currentVersion } from '../../../src/core/machine/kv/range-query.js';
+import { replaySince } from '../../../src/core/machine/replay-levels.js';
 import { DISCOVERY_KEY } from '../../../src/core/machine/znodes/discovery/paths.js';
 import { instanceFromVersion } from '../../../src/core/model/instance.js';
 import { statusName } from '../../../src/core/model/instance-status.js';
@@ -322,7 +322,7 @@ describe('an instance from another protocol', () => {
   });
 
   test('may have an IPv6 address in brackets, also if it was registered before the feature level', async () => {
-    const replica = new FakeReplica({ level: since.bracketedAddresses - 1 });
+    const replica = new FakeReplica({ level: replaySince.bracketedAddresses - 1 });
     replica.apply(setBasePaths(basePath()));
     const add = (id: string, address: string) => register(replica, { service: 'web', id, address });
     add('plain', '::1');

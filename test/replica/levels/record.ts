@@ -11,8 +11,8 @@ import { writeFileSync } from 'node:fs';
 import { gzipSync } from 'node:zlib';
 import { present } from '../../../src/base/assert.js';
 import { clusterTime, index, type MemberId, term } from '../../../src/base/ids.js';
-import { since } from '../../../src/base/levels.js';
 import { seededRandom } from '../../../src/base/random.js';
+import { replaySince } from '../../../src/core/machine/replay-levels.js';
 import type { StateMachine } from '../../../src/core/machine/state-machine.js';
 import type { Entry } from '../../../src/core/raft/types.js';
 import { encodeBatch } from '../../../src/replica/codec/batch-codec.js';
@@ -56,7 +56,7 @@ function* made(): Generator<Entry> {
   for (let at = 1; at <= entries; at++) {
     // The occasional large jump exercises the ten-minute retention of request IDs and bulk streams.
     clock += commands.below(commands.chance(0.01) ? 400_000 : 1_500);
-    const kind = at === 3 && level >= since.level ? 'level' : (first[at - 1] ?? 'commands');
+    const kind = at === 3 && level >= replaySince.level ? 'level' : (first[at - 1] ?? 'commands');
     const entry: Entry = { index: index(at), term: term(1), kind, data: dataOf(kind, clock) };
     log.push(entry);
     yield entry;

@@ -1,9 +1,9 @@
 /** Which consumers a release selects, and what its analysis compares them with. */
 import { expect, it, vi } from 'vitest';
 import { z } from 'zod';
-import { since } from '../../../src/base/levels.js';
 import { limits } from '../../../src/base/limits.js';
 import type { ConnectOptions, QuorateClient } from '../../../src/client/index.js';
+import { replaySince } from '../../../src/core/machine/replay-levels.js';
 import { instanceKey } from '../../../src/core/model/registry-keys.js';
 import { NO_RANK } from '../../../src/core/model/releases/release.js';
 import { isDocumentSubscription } from '../../../src/replica/watch/subscriptions.js';
@@ -357,7 +357,7 @@ it('bounds the list of candidates, and finds the rest with a filter', async () =
 });
 
 it('keeps the old rules for a release that began before the upgrade', async () => {
-  const planted = withOldRelease(since.canaryAccuracy - 1, 'limit', ['1', '2'], [step({ count: 1, by: 'zone' })]);
+  const planted = withOldRelease(replaySince.canaryAccuracy - 1, 'limit', ['1', '2'], [step({ count: 1, by: 'zone' })]);
   const { config, replica, start, canaries, judgeTimes } = await fleet(planted);
   // Under the old rules, "zone" names a label, which these consumers lack.
   await Promise.all(['a', 'b'].map((each) => start({ name: each, zone: each })));

@@ -1,7 +1,7 @@
 /** The outcomes in a poll, and the option that tolerates some. */
 import { expect, it } from 'vitest';
 import { requestRows } from '../../../src/base/documents/requests-text.js';
-import { since } from '../../../src/base/levels.js';
+import { replaySince } from '../../../src/core/machine/replay-levels.js';
 import { isDocumentSubscription } from '../../../src/replica/watch/subscriptions.js';
 import { begin, decision } from '../../core/machine/release-builders.js';
 import { FakeReplica } from '../../support/fake-replica.js';
@@ -53,7 +53,7 @@ it("keeps a release's steps and outcomes in its history", async () => {
 });
 
 it('reads a history whose samples were stored without steps and outcomes', async () => {
-  const planted = new FakeReplica({ level: since.outcomeHistory - 1 });
+  const planted = new FakeReplica({ level: replaySince.outcomeHistory - 1 });
   const { revision: id } = planted.apply(begin({ limit: '1' }));
   const { movedAt } = planted.machine.releases.get('prod', id) ?? expect.unreachable();
   const result = decision(undefined, 'GOOD');

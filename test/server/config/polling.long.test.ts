@@ -1,9 +1,9 @@
 /** Consumers that poll over HTTP. */
 import { expect, it, vi } from 'vitest';
 import { present } from '../../../src/base/assert.js';
-import { since } from '../../../src/base/levels.js';
 import { limits } from '../../../src/base/limits.js';
 import { silentLog } from '../../../src/base/log.js';
+import { replaySince } from '../../../src/core/machine/replay-levels.js';
 import { type PollCall, Pollers } from '../../../src/server/config/polling/pollers.js';
 import { step } from '../../core/machine/release-builders.js';
 import type { FakeReplica } from '../../support/fake-replica.js';
@@ -67,7 +67,7 @@ it('wakes only the polls whose version changes, on a step, an abort and a promot
 });
 
 it('selects a polling consumer for a stored release that cannot list its canaries', async () => {
-  const planted = withOldRelease(since.canaryAccuracy - 1, 'limit', ['1', '2'], [step({ count: 1 })]);
+  const planted = withOldRelease(replaySince.canaryAccuracy - 1, 'limit', ['1', '2'], [step({ count: 1 })]);
   const { sync, judgeTimes } = await fleet(planted);
   await judgeTimes(1);
   expect((await sync()).sort()).toEqual(['1', '1', '2']);

@@ -1,9 +1,9 @@
 /** The history records who really wrote each version, whichever way it was written. */
 
 import { expect, it, onTestFinished } from 'vitest';
-import { since } from '../../../src/base/levels.js';
 import { connectWith } from '../../../src/client/client.js';
 import type { ConfigClient, QuorateClient } from '../../../src/client/index.js';
+import { replaySince } from '../../../src/core/machine/replay-levels.js';
 import { document, publish, rollback } from '../../core/machine/builders.js';
 import { startMember } from '../../protocols/nacos/member.js';
 import { FakeReplica } from '../../support/fake-replica.js';
@@ -131,7 +131,7 @@ it('rejects a commit that is no hash', async () => {
 });
 
 it('reads versions that were stored without their provenance', async () => {
-  const replica = new FakeReplica({ level: since.provenance - 1 });
+  const replica = new FakeReplica({ level: replaySince.provenance - 1 });
   replica.apply({ ...publish([document(name, '{}')]), commit: 'a'.repeat(40) });
   replica.apply(rollback(name, 1));
   replica.upgrade();

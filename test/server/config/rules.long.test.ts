@@ -1,8 +1,8 @@
 /** The four rules of canary analysis, as a user sees them. The fleet simulator checks them in combination. */
 import { expect, it } from 'vitest';
 import { z } from 'zod';
-import { since } from '../../../src/base/levels.js';
 import type { CanaryOptions, Release } from '../../../src/client/index.js';
+import { replaySince } from '../../../src/core/machine/replay-levels.js';
 import { instanceKey } from '../../../src/core/model/registry-keys.js';
 import { step } from '../../core/machine/release-builders.js';
 import type { FakeReplica } from '../../support/fake-replica.js';
@@ -199,7 +199,7 @@ it.each([
   ['FOR_ALL', false],
 ])('a release that is open during an upgrade ends as %s', async (state, breaksPay) => {
   const fails = ({ service, a }: Program) => breaksPay && service === 'pay' && a === 'new';
-  const planted = withOldRelease(since.canaryRules - 1, 'a', ['old', 'new'], [step({ count: 1, forMs: 60_000 })]);
+  const planted = withOldRelease(replaySince.canaryRules - 1, 'a', ['old', 'new'], [step({ count: 1, forMs: 60_000 })]);
   const { config, runFor } = await fleet({ web: 3, pay: 2 }, fails, planted);
   const begun = (await config.releases.list('prod').next()).value ?? expect.unreachable();
   expect(await runFor(200, begun)).toMatchObject([{ state }]);
@@ -209,7 +209,12 @@ it.each([
   ['TAKEN_BACK', true],
   ['FOR_ALL', false],
 ])('a stored release that cannot list its canaries ends as %s', async (state, isBad) => {
-  const planted = withOldRelease(since.canaryAccuracy - 1, 'a', ['old', 'new'], [step({ count: 1, forMs: 30_000 })]);
+  const planted = withOldRelease(
+    replaySince.canaryAccuracy - 1,
+    'a',
+    ['old', 'new'],
+    [step({ count: 1, forMs: 30_000 })],
+  );
   const { config, runFor } = await fleet({ web: 3 }, ({ a }) => isBad && a === 'new', planted);
   const begun = (await config.releases.list('prod').next()).value ?? expect.unreachable();
   expect(await runFor(70, begun)).toMatchObject([{ state }]);

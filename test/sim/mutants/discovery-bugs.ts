@@ -94,8 +94,8 @@ export const discoveryBugs: readonly Mutant[] = [
     edits: [
       {
         file: 'src/core/machine/leases/expiry.ts',
-        find: 'const defersOverflow = level >= since.deferredSelfPreservation;',
-        replace: 'const defersOverflow = level < since.deferredSelfPreservation;',
+        find: 'const defersOverflow = level >= replaySince.deferredSelfPreservation;',
+        replace: 'const defersOverflow = level < replaySince.deferredSelfPreservation;',
       },
     ],
     seeds: 0,
@@ -128,8 +128,8 @@ export const discoveryBugs: readonly Mutant[] = [
     edits: [
       {
         file: 'src/core/machine/commands/register.ts',
-        find: 'mark: level >= since.statusOverrides && (statusOverrideOf(parts, key) ?? evacuation),',
-        replace: 'mark: level < since.statusOverrides && (statusOverrideOf(parts, key) ?? evacuation),',
+        find: 'mark: level >= replaySince.statusOverrides && (statusOverrideOf(parts, key) ?? evacuation),',
+        replace: 'mark: level < replaySince.statusOverrides && (statusOverrideOf(parts, key) ?? evacuation),',
       },
     ],
     seeds: 100,

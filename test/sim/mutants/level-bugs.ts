@@ -54,7 +54,7 @@ export const levelBugs: readonly Mutant[] = [
     edits: [
       {
         file: 'src/storage/records.ts',
-        find: '    ...(state.level >= since.level && { level: state.level }),\n',
+        find: '    ...(state.level >= replaySince.level && { level: state.level }),\n',
         replace: '',
       },
     ],

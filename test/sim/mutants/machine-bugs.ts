@@ -320,7 +320,7 @@ export const machineBugs: readonly Mutant[] = [
     edits: [
       {
         file: 'src/core/machine/releases/table.ts',
-        find: 'if (this.level() >= since.derivedFromStored) this.load(version);\n    else this.track(release);',
+        find: 'if (this.level() >= replaySince.derivedFromStored) this.load(version);\n    else this.track(release);',
         replace: 'this.track(release);',
       },
     ],
@@ -334,10 +334,10 @@ export const machineBugs: readonly Mutant[] = [
     edits: [
       {
         file: 'src/core/machine/background.ts',
-        find: '  if (parts.level >= since.sweptRecovery) parts.services.shortenRecoveredHolds(parts.clock);\n',
+        find: '  if (parts.level >= replaySince.sweptRecovery) parts.services.shortenRecoveredHolds(parts.clock);\n',
         replace: '',
       },
-      { file: 'src/core/machine/state-machine.ts', find: 'if (parts.level < since.sweptRecovery) ', replace: '' },
+      { file: 'src/core/machine/state-machine.ts', find: 'if (parts.level < replaySince.sweptRecovery) ', replace: '' },
     ],
     seeds: 0,
     unit: { test: 'test/core/machine/rebuild.long.test.ts', because: 'it has no znodes' },

@@ -1,11 +1,11 @@
 import { expect, it } from 'vitest';
-import { since } from '../../../src/base/levels.js';
+import { replaySince } from '../../../src/core/machine/replay-levels.js';
 import { type Control, play } from './model.js';
 import { type Scenario, scenarioOf } from './scenario.js';
 
 const alone = { instances: { home: 4, far: 0 }, hasChecks: false };
 const paired = { instances: { home: 10, far: 4 }, hasChecks: true };
-const olderLevel = { level: since.resumption - 1 };
+const olderLevel = { level: replaySince.resumption - 1 };
 
 it.each<[string, Scenario, Control, RegExp]>([
   [

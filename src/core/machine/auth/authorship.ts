@@ -1,10 +1,10 @@
-import { since } from '../../../base/levels.js';
 import { type Authorship, joinAuthorship } from '../../model/authorship.js';
 import type { Parts } from '../parts.js';
+import { replaySince } from '../replay-levels.js';
 
 /** Returns the credentials to record for the current command, or undefined below their feature level. */
 export function authorshipOf({ auth, level, principal }: Parts): Authorship | undefined {
-  if (level < since.authorship) return undefined;
+  if (level < replaySince.authorship) return undefined;
   const holder = auth.holderOf(principal);
   if (!holder) return [];
   // A derived token lasts an hour, and it is its rule that gets revoked.

@@ -1,6 +1,5 @@
 /** Errors for authentication and authorization. Their text is replicated state: see failure.ts before changing it. */
 import { ANONYMOUS, type Principal } from '../../../base/ids.js';
-import { since } from '../../../base/levels.js';
 import { limits } from '../../../base/limits.js';
 import { type Grant, type RequiredPermission, truncateNames } from '../../model/grant.js';
 import { grantText } from '../../model/grant-text.js';
@@ -8,6 +7,7 @@ import { message, nested } from '../../model/messages/message.js';
 import type { Token } from '../../model/users.js';
 import { shown } from '../../model/validate.js';
 import { failure } from '../failure.js';
+import { replaySince } from '../replay-levels.js';
 import type { ErrorResult } from '../types.js';
 import type { AuthView } from '../views.js';
 
@@ -29,7 +29,7 @@ export function denied(
   if (!holder) return invalidToken;
   const { user, token } = holder;
   const who = nested(token ? message('token', shown(token.name), shown(user.name)) : message('user', shown(user.name)));
-  if (token && level >= since.tokenExpiry && limitingToken(auth, principal, missing)) {
+  if (token && level >= replaySince.tokenExpiry && limitingToken(auth, principal, missing)) {
     const isSecret = 'verb' in missing && missing.verb === 'secrets';
     const limit = isSecret ? message('tokenWithoutSecrets', who, need) : message('tokenTooNarrow', who, need);
     return failure('PERMISSION_DENIED', limit, { user: user.name, need, token: token.name });

@@ -2,13 +2,13 @@
 
 import { asBuffer } from '../../../base/bytes.js';
 import type { Key, LeaseId, Principal } from '../../../base/ids.js';
-import { since } from '../../../base/levels.js';
 import { agentRoot, checkRoot, claimRoot, companionRoots, sessionRoot, ttlRoot } from '../../model/consul-keys.js';
 import { need, type RequiredPermission } from '../../model/grant.js';
 import { instancePermission } from '../../model/instance-permission.js';
 import type { Permissions } from '../../model/permissions.js';
 import type { KeySpace } from '../kv/key-space.js';
 import type { Parts } from '../parts.js';
+import { replaySince } from '../replay-levels.js';
 import { type LeasedKeys, permissionForLeasedKey } from './leased-keys.js';
 
 const maxCachedWriters = 8;
@@ -48,7 +48,7 @@ function missingForOwner(
   parts: Parts,
   principal: Principal,
 ): RequiredPermission | undefined {
-  const isChecked = !permissions.isAdmin && parts.level >= since.leaseOwners;
+  const isChecked = !permissions.isAdmin && parts.level >= replaySince.leaseOwners;
   return isChecked && isForeignLease(parts, id, principal) ? need.admin : undefined;
 }
 

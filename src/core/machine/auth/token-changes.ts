@@ -1,6 +1,5 @@
 /** Changes to tokens. A rejected change has no effect. */
 
-import { since } from '../../../base/levels.js';
 import { limits } from '../../../base/limits.js';
 import { grantText } from '../../model/grant-text.js';
 import { message } from '../../model/messages/message.js';
@@ -10,6 +9,7 @@ import type { Token } from '../../model/users.js';
 import { shown } from '../../model/validate.js';
 import { failure } from '../failure.js';
 import type { Parts } from '../parts.js';
+import { replaySince } from '../replay-levels.js';
 import type { ErrorResult } from '../types.js';
 import { madeByCaller } from './authorship.js';
 import { deleteToken, updateDerivedTokens } from './derived-tokens.js';
@@ -53,12 +53,12 @@ export function addToken(parts: Parts, token: NewToken): ErrorResult | undefined
     return tooMany('UserTokens', limits.tokensPerUser);
   if (auth.tokens.count((each) => isKept(each) && !each.derived) >= limits.tokens)
     return tooMany('Tokens', limits.tokens);
-  const grants = grantsOfToken(token.grants, token.readsSecrets === true && level >= since.tokenExpiry);
+  const grants = grantsOfToken(token.grants, token.readsSecrets === true && level >= replaySince.tokenExpiry);
   const error = tooManyGrants(grants, limits.tokenGrantBytes);
   if (error) return error;
-  const kept = new Set(level >= since.expiredCredentials ? stillNamed(expired, token, wallMs) : []);
+  const kept = new Set(level >= replaySince.expiredCredentials ? stillNamed(expired, token, wallMs) : []);
   for (const each of expired) if (!kept.has(each)) auth.tokens.delete(each.sha256);
-  const created = level >= since.tokenExpiry && { createdAtMs: wallMs, ...madeByCaller(parts) };
+  const created = level >= replaySince.tokenExpiry && { createdAtMs: wallMs, ...madeByCaller(parts) };
   const added = { id: replaced?.id ?? auth.newPrincipal(), user, name, sha256, grants, expiresAtMs, ...created, rule };
   auth.tokens.set(sha256, added);
   if (replaced) updateDerivedTokens(auth, replaced, added);
@@ -79,7 +79,7 @@ function checkRule(auth: AuthTable, { issuer: name, conditions }: Rule, level: n
   if (!issuer) return issuerNotFound(name);
   if (issuer.audience === '')
     return failure('INVALID_FIELD', message('issuerWithoutAudience', shown(name)), { field: 'issuer' });
-  if (level < since.customSubjects && admitsStrangers(issuer.url, conditions))
+  if (level < replaySince.customSubjects && admitsStrangers(issuer.url, conditions))
     return failure('INVALID_FIELD', message('ruleAdmitsStrangers', shown(name)), { field: 'claims' });
   return undefined;
 }
@@ -116,6 +116,6 @@ export function revokeToken({ auth, level }: Parts, { user, name }: TokenName): 
   const tokens = auth.tokens.all((each) => each.user === user && each.name === name);
   if (tokens.length === 0)
     return failure('TOKEN_NOT_FOUND', message('tokenNotFound', shown(user), shown(name)), { user, name });
-  for (const token of level >= since.expiredCredentials ? tokens : tokens.slice(0, 1)) deleteToken(auth, token);
+  for (const token of level >= replaySince.expiredCredentials ? tokens : tokens.slice(0, 1)) deleteToken(auth, token);
   return undefined;
 }

@@ -1,13 +1,13 @@
 /** Derives the entries of service settings, overrides and deregistrations from the records that one revision has written. */
 import { asBuffer } from '../../../base/bytes.js';
 import { MEMBER } from '../../../base/ids.js';
-import { since } from '../../../base/levels.js';
 import type { NewEntry, StatusChange } from '../../model/change-entry.js';
 import { REGISTRY_ROOT, SERVICE_ROOT, STATUS_OVERRIDE_ROOT, WEIGHT_ROOT } from '../../model/registry-keys.js';
 import type { Parts } from '../parts.js';
 import type { ServiceTransition } from '../registry/instance-states.js';
 import { directStatusOf, parseStatusOverride } from '../registry/instance-status-json.js';
 import { parseWeightOverride } from '../registry/instance-weight-json.js';
+import { replaySince } from '../replay-levels.js';
 import type { KeyChange } from '../types.js';
 import { authorOfCaller, authorOfCommand, textBefore } from './revision.js';
 
@@ -35,7 +35,7 @@ export function deregistrationOf(parts: Parts, transition: ServiceTransition): N
   const { namespace, service, instances } = transition;
   const removed = instances.filter(({ after }) => !after);
   const instance = removed[0]?.instance;
-  if (instance === undefined || level < since.fullTimeline) return undefined;
+  if (instance === undefined || level < replaySince.fullTimeline) return undefined;
   const usable = removed.filter(({ before }) => before?.condition === 'serving').length;
   // Members revoke the leases of closed connections, and owners revoke theirs after draining.
   if (command.kind === 'leaseRevoke' && (principal === MEMBER || usable === 0)) return undefined;
@@ -71,7 +71,7 @@ function settingsEntry(parts: Parts, change: KeyChange): NewEntry | undefined {
 function statusEntry(parts: Parts, change: KeyChange, all: readonly KeyChange[]): NewEntry | undefined {
   const [before, after] = bothOf(parts, change, parseStatusOverride);
   if (before?.status === after?.status && before?.reason === after?.reason) return undefined;
-  const isSet = parts.command?.kind === 'setStatus' && parts.level >= since.fullTimeline;
+  const isSet = parts.command?.kind === 'setStatus' && parts.level >= replaySince.fullTimeline;
   const instance = isSet && all.find(({ current }) => current.key.startsWith(REGISTRY_ROOT));
   const [directBefore, directAfter] = instance ? bothOf(parts, instance, directStatusOf) : [];
   return {

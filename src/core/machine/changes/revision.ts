@@ -1,11 +1,11 @@
 /** Facts about the revision being committed that its records do not hold. */
 import { asBuffer } from '../../../base/bytes.js';
 import { MEMBER } from '../../../base/ids.js';
-import { since } from '../../../base/levels.js';
 import type { ChangeContext } from '../../model/change-context.js';
 import type { ChangeAuthor } from '../../model/change-entry.js';
 import { callingUser } from '../config/attribution.js';
 import type { Parts } from '../parts.js';
+import { replaySince } from '../replay-levels.js';
 import type { KeyChange } from '../types.js';
 
 export function authorOfCommand(parts: Parts): ChangeAuthor {
@@ -26,7 +26,7 @@ export function authorOfCaller(parts: Parts): ChangeAuthor {
 }
 
 export function contextOf({ command, level }: Parts): ChangeContext | undefined {
-  return level >= since.fullTimeline ? command?.context : undefined;
+  return level >= replaySince.fullTimeline ? command?.context : undefined;
 }
 
 /** Returns the value that a change has replaced, or undefined if the key did not exist. */

@@ -4,7 +4,6 @@
  */
 
 import type { Principal } from '../../../base/ids.js';
-import { MIN_LEVEL, since } from '../../../base/levels.js';
 import type { CommandIn, Command as CommandOut } from '../../../wire/proto/gen/internal.js';
 import type { ChangeContext, WithContext } from '../../model/change-context.js';
 import { need, type RequiredPermission } from '../../model/grant.js';
@@ -13,6 +12,7 @@ import type { ChangeLog } from '../changes/change-log.js';
 import { checkScope } from '../gate.js';
 import { type Growth, plainGrowth } from '../growth.js';
 import type { Parts } from '../parts.js';
+import { replaySince } from '../replay-levels.js';
 import type { DeleteRangeCommand, ErrorResult, PutCommand, Result, TxnCommand } from '../types.js';
 import { type AuditHeadsCommand, auditHeads } from './audit-heads.js';
 import type { BulkCommand } from './bulk.js';
@@ -149,7 +149,7 @@ export function applyCommand<K extends SingleKind>(
   const error = admit(type, parts, command);
   if (error) return error;
   const { resources } = type.timeline;
-  const before = resources && parts.level >= since.fullTimeline ? resources(parts, command) : undefined;
+  const before = resources && parts.level >= replaySince.fullTimeline ? resources(parts, command) : undefined;
   const result = type.apply(parts, command, detail);
   if (resources && before?.length) log.onResources(before, resources(parts, command));
   return result;
@@ -160,10 +160,6 @@ function admit<K extends CommandKind, C>(type: CommandType<K, C>, parts: Parts, 
   const invalid = type.validate?.(parts, command);
   if (invalid || parts.rules.isEmpty) return invalid;
   return checkScope(parts, typeof scope === 'function' ? scope(parts, command) : scope);
-}
-
-export function levelOfKind(_kind: SingleKind): number {
-  return MIN_LEVEL;
 }
 
 /** See CommandType.level. */

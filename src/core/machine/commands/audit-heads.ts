@@ -2,12 +2,12 @@
  * The command that records the latest hash-chain position (head) of a member's audit log files in the replicated state.
  */
 import { MEMBER, type MemberId } from '../../../base/ids.js';
-import { since } from '../../../base/levels.js';
 import type { AuditHead } from '../../model/audit-head.js';
 import { need } from '../../model/grant.js';
 import { message } from '../../model/messages/message.js';
 import { failure, levelTooLow } from '../failure.js';
 import { scopes } from '../gate.js';
+import { replaySince } from '../replay-levels.js';
 import { asJson, type CommandType, hasNoEntry } from './command-type.js';
 
 /** Stored in the log as JSON, so the field names are part of the log format. */
@@ -31,7 +31,7 @@ export const auditHeads: CommandType<'auditHeads', AuditHeadsCommand> = {
   timeline: { omits: ['housekeeping'] },
   undo: hasNoEntry,
   apply({ auth: { auditHeads: kept }, level, principal }, { member, heads, oldest, gone }) {
-    if (level < since.users) return levelTooLow('the audit needs all members to know it');
+    if (level < replaySince.users) return levelTooLow('the audit needs all members to know it');
     if (principal !== MEMBER) return failure('PERMISSION_DENIED', message('auditHeadsDenied'));
     for (const head of heads) {
       const before = kept.get(nameOf(member, head))?.head;

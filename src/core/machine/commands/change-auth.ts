@@ -1,7 +1,6 @@
 /** The command that changes users, roles, tokens and issuers. */
 
 import { unreachable } from '../../../base/assert.js';
-import { since } from '../../../base/levels.js';
 import { need } from '../../model/grant.js';
 import { message } from '../../model/messages/message.js';
 import type { Token } from '../../model/users.js';
@@ -39,6 +38,7 @@ import { levelTooLow } from '../failure.js';
 import { scopes } from '../gate.js';
 import { compactRemoved } from '../namespaces/handover.js';
 import type { Parts } from '../parts.js';
+import { replaySince } from '../replay-levels.js';
 import { surchargeOfAuth } from '../surcharge.js';
 import type { ErrorResult } from '../types.js';
 import type { CommandType } from './command-type.js';
@@ -108,7 +108,7 @@ export const changeAuth: CommandType<'changeAuth', ChangeAuthCommand> = {
     return isOwn ? undefined : permissions.missing(need.admin);
   },
   validate({ auth, level, principal }, { change: { ifAccess } }) {
-    const hasMoved = ifAccess && level >= since.fullTimeline && ifAccess !== accessDigest(auth, principal);
+    const hasMoved = ifAccess && level >= replaySince.fullTimeline && ifAccess !== accessDigest(auth, principal);
     return hasMoved ? staleError(message('changedSinceRead')) : undefined;
   },
   scope: scopes.noNamespace,
@@ -123,10 +123,10 @@ export const changeAuth: CommandType<'changeAuth', ChangeAuthCommand> = {
     issuer: () => 'an undo never grants access; use "quorate issuer"',
   },
   apply(parts, { change }) {
-    if (parts.level < since.users) return levelTooLow('users need all members to know them');
-    const checksLockout = change.preventsLockout && parts.level >= since.lockoutCheck;
+    if (parts.level < replaySince.users) return levelTooLow('users need all members to know them');
+    const checksLockout = change.preventsLockout && parts.level >= replaySince.lockoutCheck;
     const keepsRevision = change.action === 'deriveToken' && isExtension(parts.auth, change);
-    const revocable = parts.level >= since.revokedTokens ? tokensAtStake(parts.auth, change) : [];
+    const revocable = parts.level >= replaySince.revokedTokens ? tokensAtStake(parts.auth, change) : [];
     const error = (checksLockout ? checkLockout(parts.auth, change) : undefined) ?? applyChange(parts, change);
     if (error) return error;
     const revoked = revocable.filter(({ sha256 }) => !parts.auth.tokens.get(sha256));

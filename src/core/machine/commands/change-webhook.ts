@@ -1,6 +1,5 @@
 /** The command with which an administrator creates, changes or deletes a webhook. */
 
-import { since } from '../../../base/levels.js';
 import { need } from '../../model/grant.js';
 import { message } from '../../model/messages/message.js';
 import type { Webhook, WebhookSettings } from '../../model/webhook.js';
@@ -10,6 +9,7 @@ import type { ResourceState } from '../changes/resource-entries.js';
 import { failure, levelTooLow } from '../failure.js';
 import { scopes } from '../gate.js';
 import type { Parts } from '../parts.js';
+import { replaySince } from '../replay-levels.js';
 import type { ErrorResult } from '../types.js';
 import { asJson, type CommandType } from './command-type.js';
 
@@ -54,7 +54,7 @@ export function webhookNotFound(name: string): ErrorResult {
 
 function applyChange(parts: Parts, command: ChangeWebhookCommand): ErrorResult | undefined {
   const { webhooks, level, wallMs } = parts;
-  if (level < since.webhooks) return levelTooLow('webhooks need feature level 14');
+  if (level < replaySince.webhooks) return levelTooLow('webhooks need feature level 14');
   if (command.action === 'create') return create(parts, command.name, command.settings);
   const webhook = webhooks.get(command.name);
   if (!webhook) return webhookNotFound(command.name);

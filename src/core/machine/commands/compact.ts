@@ -1,8 +1,8 @@
 import type { Revision } from '../../../base/ids.js';
-import { since } from '../../../base/levels.js';
 import { need } from '../../model/grant.js';
 import { scopes } from '../gate.js';
 import type { TenantHistory } from '../quotas/history-floors.js';
+import { replaySince } from '../replay-levels.js';
 import type { CommandType } from './command-type.js';
 import { hasNoEntry } from './command-type.js';
 
@@ -26,7 +26,7 @@ export const compact: CommandType<'compact', CompactCommand> = {
   undo: hasNoEntry,
   // Earlier versions ignore the tenant.
   apply: ({ compaction, level }, { revision, tenant }) =>
-    tenant && level >= since.tenantHistory ? compaction.beginFor(tenant, revision) : compaction.begin(revision),
+    tenant && level >= replaySince.tenantHistory ? compaction.beginFor(tenant, revision) : compaction.begin(revision),
   missingPermission: (permissions) => permissions.missing(need.admin),
   growth: () => 'none',
 };

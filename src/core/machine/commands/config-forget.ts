@@ -1,7 +1,6 @@
 /** The command that redacts an old version of a document by erasing its value. */
 
 import { NO_LEASE } from '../../../base/ids.js';
-import { since } from '../../../base/levels.js';
 import { historyKey, historyRecord } from '../../model/config-keys.js';
 import { need } from '../../model/grant.js';
 import { message } from '../../model/messages/message.js';
@@ -12,6 +11,7 @@ import { failure, levelTooLow } from '../failure.js';
 import { scopes } from '../gate.js';
 import { EMPTY_VALUE } from '../kv/values.js';
 import type { Parts } from '../parts.js';
+import { replaySince } from '../replay-levels.js';
 import type { CommandType } from './command-type.js';
 
 export interface ConfigForgetCommand {
@@ -36,7 +36,7 @@ export const configForget: CommandType<'configForget', ConfigForgetCommand> = {
   },
   undo: undoOfHistory,
   apply(parts, command) {
-    if (parts.level < since.secrets) return levelTooLow('forgetting needs all members to know it');
+    if (parts.level < replaySince.secrets) return levelTooLow('forgetting needs all members to know it');
     const { namespace, key, version } = command;
     const found = configVersion(parts.keys, namespace, key, version);
     const name = `${namespace}/${key}`;

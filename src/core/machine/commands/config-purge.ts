@@ -1,6 +1,5 @@
 /** The command that removes the history of deleted documents. */
 
-import { since } from '../../../base/levels.js';
 import type { DocumentName } from '../../model/config-keys.js';
 import { need } from '../../model/grant.js';
 import type { ResourceState } from '../changes/resource-entries.js';
@@ -9,6 +8,7 @@ import { prune } from '../config/publishing.js';
 import { levelTooLow } from '../failure.js';
 import { scopes } from '../gate.js';
 import type { Parts } from '../parts.js';
+import { replaySince } from '../replay-levels.js';
 import { asJson, type CommandType } from './command-type.js';
 
 /** Stored in the log as JSON, so the field names are part of the log format. */
@@ -32,7 +32,7 @@ export const configPurge: CommandType<'configPurge', ConfigPurgeCommand> = {
   undo: undoOfHistory,
   /** The result has the number of versions removed from each document. */
   apply(parts, command) {
-    if (parts.level < since.stableHistory) return levelTooLow('purging needs feature level 10');
+    if (parts.level < replaySince.stableHistory) return levelTooLow('purging needs feature level 10');
     const { namespace } = command;
     const pending = parts.proposals.pendingKeys(namespace);
     const purged: string[] = [];

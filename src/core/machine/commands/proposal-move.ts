@@ -4,7 +4,7 @@
 
 import { present } from '../../../base/assert.js';
 import { need } from '../../model/grant.js';
-import { type Message, message, nested, storedAt } from '../../model/messages/message.js';
+import { type Message, message, nested } from '../../model/messages/message.js';
 import {
   authorOf,
   isHeld,
@@ -30,7 +30,7 @@ import {
 import { publicationFromMessage, publicationToMessage } from '../config/publication-message.js';
 import { checkRemerged, type Remerged } from '../config/remerging.js';
 import { reviewNeedsUsers } from '../config/review.js';
-import { failure } from '../failure.js';
+import { failure, storedAt } from '../failure.js';
 import { checkScope, scopes } from '../gate.js';
 import type { Parts } from '../parts.js';
 import { checkPublicationQuota, demandOfPublication } from '../quotas/publication-quota.js';

@@ -1,6 +1,5 @@
 import { present } from '../../../base/assert.js';
 import { ANONYMOUS, revision } from '../../../base/ids.js';
-import { since } from '../../../base/levels.js';
 import { limits } from '../../../base/limits.js';
 import { groupIn, type WithContext } from '../../model/change-context.js';
 import { fullName } from '../../model/config-keys.js';
@@ -38,6 +37,7 @@ import { checkUserQuota, demandOf } from '../quotas/demand.js';
 import { bytesOfContent, checkPublicationQuota } from '../quotas/publication-quota.js';
 import { permissionsToBypass } from '../releases/policy.js';
 import { checkRelease } from '../releases/releasing.js';
+import { replaySince } from '../replay-levels.js';
 import type { ErrorResult } from '../types.js';
 import type { CommandType } from './command-type.js';
 
@@ -68,7 +68,7 @@ export const propose: CommandType<'propose', ProposeCommand> = {
       ...(command.terms.override ? permissionsToBypass(parts, command.changes) : []),
     ].find((each) => !permissions.allows(each)),
   validate(parts, command) {
-    if (parts.level < since.proposals) return levelTooLow('proposals need all members to know them');
+    if (parts.level < replaySince.proposals) return levelTooLow('proposals need all members to know them');
     const superseded = parts.proposals.get(command.replaces);
     const invalid = checkChanges(parts, command) ?? checkSuperseded(command.replaces, superseded);
     return invalid ?? checkAuthors(parts, proposalOf(parts, command, superseded));
@@ -212,11 +212,11 @@ function proposalOf(parts: Parts, command: ProposeCommand, superseded: Proposal 
     state: 'WAITING',
     why: '',
     publishedAt: revision(0),
-    ...(parts.level >= since.provenance && {
+    ...(parts.level >= replaySince.provenance && {
       statedAuthor: author && command.author && command.author !== author.user ? command.author : undefined,
       commit: command.commit,
     }),
-    ...(parts.level >= since.fullTimeline && { partOf: groupIn(command.context) }),
+    ...(parts.level >= replaySince.fullTimeline && { partOf: groupIn(command.context) }),
     ...madeByCaller(parts),
   };
 }

@@ -1,4 +1,3 @@
-import { since } from '../../../base/levels.js';
 import { limits } from '../../../base/limits.js';
 import { need } from '../../model/grant.js';
 import { message } from '../../model/messages/message.js';
@@ -11,6 +10,7 @@ import { checkUnchanged } from '../config/staleness.js';
 import { failure, levelTooLow } from '../failure.js';
 import { scopes } from '../gate.js';
 import type { Parts } from '../parts.js';
+import { replaySince } from '../replay-levels.js';
 import type { ErrorResult } from '../types.js';
 import { asJson, type CommandType, isLive } from './command-type.js';
 
@@ -56,10 +56,10 @@ export const putNamespace: CommandType<'putNamespace', PutNamespaceCommand> = {
 };
 
 function levelFor({ change: { approvals, merge }, policy, freeze }: PutNamespaceCommand): number {
-  if (freeze !== undefined) return since.freezes;
-  if (policy) return since.releaseEvidence;
-  if (merge !== undefined) return since.springMerge;
-  return approvals === undefined ? since.schemas : since.proposals;
+  if (freeze !== undefined) return replaySince.freezes;
+  if (policy) return replaySince.releaseEvidence;
+  if (merge !== undefined) return replaySince.springMerge;
+  return approvals === undefined ? replaySince.schemas : replaySince.proposals;
 }
 
 /** A freeze that replaces another keeps its start. */

@@ -1,5 +1,5 @@
 /** The command that sets or removes a tenant quota. */
-import { since } from '../../../base/levels.js';
+
 import { limits } from '../../../base/limits.js';
 import { amountsOf, type QuotaLimits, type QuotaResource, type QuotaTarget } from '../../../base/quotas/quotas.js';
 import { need } from '../../model/grant.js';
@@ -9,6 +9,7 @@ import { userNotFound } from '../auth/errors.js';
 import { failure, levelTooLow } from '../failure.js';
 import { scopes } from '../gate.js';
 import type { Parts } from '../parts.js';
+import { replaySince } from '../replay-levels.js';
 import type { ErrorResult } from '../types.js';
 import { asJson, type CommandType } from './command-type.js';
 
@@ -39,7 +40,7 @@ export const putQuota: CommandType<'putQuota', PutQuotaCommand> = {
 };
 
 function applyChange({ quotas, auth, level }: Parts, command: PutQuotaCommand): ErrorResult | undefined {
-  if (level < since.quotas) return levelTooLow('quotas need feature level 13');
+  if (level < replaySince.quotas) return levelTooLow('quotas need feature level 13');
   const { scope, name } = command;
   const known = quotas.get(command);
   if (!known && !command.limits)

@@ -1,5 +1,4 @@
 import type { Key, Revision } from '../../../base/ids.js';
-import { since } from '../../../base/levels.js';
 import { limits } from '../../../base/limits.js';
 import { prefixRange } from '../../../base/ranges.js';
 import { coveredBy, coveredKeys, type SchemaName, schemaKey } from '../../model/config-schema.js';
@@ -13,6 +12,7 @@ import { scopes } from '../gate.js';
 import { lastChangeIn } from '../kv/range.js';
 import type { Parts } from '../parts.js';
 import { checkPutQuota } from '../quotas/demand.js';
+import { replaySince } from '../replay-levels.js';
 import type { ErrorResult } from '../types.js';
 import { asJson, type CommandType, isLive } from './command-type.js';
 
@@ -62,7 +62,7 @@ export function schemaNotFound({ namespace, pattern }: SchemaName): ErrorResult 
 
 function checkSchema({ keys, rules, level }: Parts, command: PutSchemaCommand): ErrorResult | undefined {
   const { namespace, pattern, text, checkedAt } = command;
-  if (level < since.schemas) return levelTooLow('schemas need all members to know them');
+  if (level < replaySince.schemas) return levelTooLow('schemas need all members to know them');
   const exists = isLive(keys, schemaKey(namespace, pattern));
   if (text === undefined) return exists ? undefined : schemaNotFound(command);
   if (!exists && rules.schemasIn(namespace).length >= limits.schemasPerNamespace)

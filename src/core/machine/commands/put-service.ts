@@ -2,12 +2,11 @@
 
 import { asBuffer } from '../../../base/bytes.js';
 import { type Key, type LeaseId, NO_LEASE } from '../../../base/ids.js';
-import { since } from '../../../base/levels.js';
 import { prefixEnd } from '../../../base/ranges.js';
-import { floorOfNextVersion } from '../../model/era.js';
 import { need } from '../../model/grant.js';
 import { message } from '../../model/messages/message.js';
 import { SELF_PRESERVATION_ROOT, settingsKey } from '../../model/registry-keys.js';
+import { floorOfNextVersion } from '../era.js';
 import { failure } from '../failure.js';
 import { scopes } from '../gate.js';
 import { growthOfPut } from '../growth.js';
@@ -17,6 +16,7 @@ import { checkPutQuota } from '../quotas/demand.js';
 import { cancelHealthReset, startHealthReset } from '../registry/passing.js';
 import { withKeptSettings } from '../registry/service-settings.js';
 import type { ServiceState } from '../registry/services.js';
+import { replaySince } from '../replay-levels.js';
 import type { Result } from '../types.js';
 import type { CommandType } from './command-type.js';
 import { restoresEarlier } from './command-type.js';
@@ -73,7 +73,7 @@ export const putService: CommandType<'putService', PutServiceCommand> = {
 };
 
 function isRollback({ level }: Parts, { rollback }: PutServiceCommand): boolean {
-  return rollback === true && level >= since.undo;
+  return rollback === true && level >= replaySince.undo;
 }
 
 /**

@@ -1,7 +1,6 @@
 import { asBuffer } from '../../../base/bytes.js';
 import { type Key, type LeaseId, NO_LEASE } from '../../../base/ids.js';
 import { type JsonObject, parseObject } from '../../../base/json/json-object.js';
-import { since } from '../../../base/levels.js';
 import { need } from '../../model/grant.js';
 import { instanceKey, REGISTRY_ROOT, selfPreservationKey, serviceOf } from '../../model/registry-keys.js';
 import { missingForLease } from '../auth/lease-permissions.js';
@@ -18,6 +17,7 @@ import { formerLeases, regionOfJson, withInitialState } from '../registry/instan
 import { leaseMismatch, removeIfIdle } from '../registry/ownership.js';
 import { joinShared, otherSharers, sharersJoinedBy } from '../registry/sharing.js';
 import { statusOverrideOf, weightOverrideOf } from '../registry/status-overrides.js';
+import { replaySince } from '../replay-levels.js';
 import type { ErrorResult } from '../types.js';
 import type { CommandType } from './command-type.js';
 
@@ -107,7 +107,7 @@ function replacedAt(parts: Parts, key: Key): Replaced {
   const entry = keys.index.get(key);
   const before = entry?.lease ?? NO_LEASE;
   const known = entry?.live ? parseObject(keys.newest(entry).value) : undefined;
-  const older = level >= since.instanceTakeover && entry?.live ? olderLeases(parts, known, before) : [];
+  const older = level >= replaySince.instanceTakeover && entry?.live ? olderLeases(parts, known, before) : [];
   return { known, before, older };
 }
 
@@ -130,7 +130,7 @@ export function storeRegistration(
   const context = {
     level,
     serviceChecks: services.get(service)?.settings.checked ?? false,
-    mark: level >= since.statusOverrides && (statusOverrideOf(parts, key) ?? evacuation),
+    mark: level >= replaySince.statusOverrides && (statusOverrideOf(parts, key) ?? evacuation),
     weightOverride: weightOverrideOf(parts, key),
     formerLeases: older.filter((each) => !joined.has(each)).slice(0, MAX_FORMER_LEASES),
   };

@@ -1,6 +1,5 @@
 /** One round of canary analysis. The leader submits it, and the state machine keeps the timers, which so survive it. */
 import { MEMBER } from '../../../base/ids.js';
-import { since } from '../../../base/levels.js';
 import { need } from '../../model/grant.js';
 import { message } from '../../model/messages/message.js';
 import type { Decision } from '../../model/releases/analysis.js';
@@ -11,6 +10,7 @@ import { failure, levelTooLow } from '../failure.js';
 import { freezeError, scopes } from '../gate.js';
 import type { Parts } from '../parts.js';
 import { applyDecision, applyEvidence, refillMove } from '../releases/analysis.js';
+import { replaySince } from '../replay-levels.js';
 import { asJson, type CommandType } from './command-type.js';
 
 /** Stored in the log as JSON, so the field names are part of the log format. */
@@ -44,14 +44,14 @@ export const releaseJudge: CommandType<'releaseJudge', ReleaseJudgeCommand> = {
   timeline: { entries: ['document', 'release'], omits: ['housekeeping'] },
   undo: undoOfPublication,
   apply(parts, command) {
-    if (parts.level < since.canaryAnalysis) return levelTooLow('the guard needs all members to know it');
+    if (parts.level < replaySince.canaryAnalysis) return levelTooLow('the guard needs all members to know it');
     if (parts.principal !== MEMBER) return failure('PERMISSION_DENIED', message('analysisDenied'));
     const release = parts.releases.get(command.namespace, command.id);
     if (!release || !isCurrent(parts, release, command))
       return failure('RELEASE_MOVED', message('releaseMoved', command.id));
     const { decision, evidence, limit, pins, hasCanaries = false, nextLimit, nextPins, inserted } = command;
     const isRetry = decision?.action?.kind === 'resume' || decision?.action?.kind === 'retry';
-    const frozen = isRetry && parts.level >= since.frozenRetries ? freezeError(parts, [release]) : undefined;
+    const frozen = isRetry && parts.level >= replaySince.frozenRetries ? freezeError(parts, [release]) : undefined;
     if (frozen) return frozen;
     const selections = {
       more: limit === undefined ? undefined : { limit, pins },

@@ -4,7 +4,6 @@
  */
 
 import type { Key } from '../../../base/ids.js';
-import { since } from '../../../base/levels.js';
 import { limits } from '../../../base/limits.js';
 import { fullName, HISTORY_ROOT, purgedKey } from '../../model/config-keys.js';
 import { need } from '../../model/grant.js';
@@ -27,6 +26,7 @@ import type { KeyEntry } from '../kv/key-index.js';
 import { adminOwnerKeys, hasRecords, keysOfNamespace, quotasOfNamespace } from '../namespaces/contents.js';
 import { markRemoved, wasJustRemoved } from '../namespaces/handover.js';
 import type { Parts } from '../parts.js';
+import { replaySince } from '../replay-levels.js';
 import type { ErrorResult } from '../types.js';
 import { asJson, type CommandType, isLive, restoresEarlier } from './command-type.js';
 import { historyState } from './config-purge.js';
@@ -51,7 +51,7 @@ export const removeNamespace: CommandType<'removeNamespace', RemoveNamespaceComm
   ...asJson,
   missingPermission: () => need.admin,
   validate(parts, command) {
-    if (parts.level < since.namespaceRemoval) return failure('LEVEL_NOT_KNOWN', message('removalNotSupported'));
+    if (parts.level < replaySince.namespaceRemoval) return failure('LEVEL_NOT_KNOWN', message('removalNotSupported'));
     return checkUnused(parts, command);
   },
   scope: (_parts, command) => scopes.ordinary([command]),
@@ -81,7 +81,7 @@ export const removeNamespace: CommandType<'removeNamespace', RemoveNamespaceComm
 function namespaceState(parts: Parts, namespace: string): ResourceState {
   const { keys, quotas, level } = parts;
   // A namespace that only had instances has no records, but its past needs the entry of the removal to end it.
-  const hasPast = level >= since.namespaceHandover && !wasJustRemoved(parts, namespace);
+  const hasPast = level >= replaySince.namespaceHandover && !wasJustRemoved(parts, namespace);
   const exists = hasPast || hasRecords(keys.usage, namespace) || quotasOfNamespace(quotas, namespace).length > 0;
   return { resource: { kind: 'namespace', namespace, name: '' }, fields: exists ? {} : undefined };
 }
@@ -137,7 +137,7 @@ function removeRecords(parts: Parts, namespace: string, finish: Finish): void {
   }
   parts.webhooks.forgetOutagesIn(namespace);
   parts.releases.forgetCompacted();
-  if (parts.level >= since.namespaceHandover) markRemoved(parts, namespace);
+  if (parts.level >= replaySince.namespaceHandover) markRemoved(parts, namespace);
 }
 
 function nextRecords({ keys }: Parts, namespace: string) {

@@ -1,6 +1,5 @@
 /** The command that stores wrapped data keys for secrets. The state machine never sees an unwrapped key. */
 import { type Key, NO_LEASE } from '../../../base/ids.js';
-import { since } from '../../../base/levels.js';
 import { need } from '../../model/grant.js';
 import { message } from '../../model/messages/message.js';
 import {
@@ -13,6 +12,7 @@ import {
 import { failure, levelTooLow } from '../failure.js';
 import { scopes } from '../gate.js';
 import type { Parts } from '../parts.js';
+import { replaySince } from '../replay-levels.js';
 import type { Result } from '../types.js';
 import { asJson, type CommandType } from './command-type.js';
 
@@ -43,7 +43,7 @@ export const secretKeys: CommandType<'secretKeys', SecretKeysCommand> = {
   },
   undo: { encryption: () => 'every member must have the earlier key; use "quorate secrets use"' },
   apply(parts, command) {
-    if (parts.level < since.secrets) return levelTooLow('secrets need all members to know them');
+    if (parts.level < replaySince.secrets) return levelTooLow('secrets need all members to know them');
     if (command.action === 'use') return write(parts, [[MASTER_KEY_RECORD, command.master]]);
     const keys = command.action === 'add' ? [command.key] : command.keys;
     const { master } = parts.secrets;
@@ -63,7 +63,7 @@ function isDue({ secrets, level }: Parts, action: 'add' | 'rewrap', key: Wrapped
   // If two members add the same key number, the first one wins and both use that key.
   if (action === 'add') return !stored;
   // The namespace may have been removed since, and may have a new key with the same number.
-  return level < since.namespaceRemoval || (stored !== undefined && !isSameMaster(stored.master, key.master));
+  return level < replaySince.namespaceRemoval || (stored !== undefined && !isSameMaster(stored.master, key.master));
 }
 
 function write({ keys }: Parts, records: readonly (readonly [Key, MasterKeyId | WrappedKey])[]): Result {

@@ -1,10 +1,10 @@
 import type { LeaseId } from '../../../base/ids.js';
-import { since } from '../../../base/levels.js';
 import { checkedTargetOf, serviceChecksOf } from '../../model/checked-target.js';
 import { need } from '../../model/grant.js';
 import { instanceKey, settingsKey } from '../../model/registry-keys.js';
 import { scopes } from '../gate.js';
 import { failsByResults, withHealth } from '../registry/instance-json.js';
+import { replaySince } from '../replay-levels.js';
 import type { CommandType } from './command-type.js';
 import { hasNoEntry } from './command-type.js';
 
@@ -50,7 +50,7 @@ export const setHealth: CommandType<'setHealth', SetHealthCommand> = {
       const { value } = keys.newest(entry);
       const settings = serviceChecks ? keys.index.get(settingsKey(namespace, service)) : undefined;
       const inherited = settings?.live ? serviceChecksOf(keys.newest(settings).value) : undefined;
-      const isNamed = level >= since.replacedChecks && target !== undefined;
+      const isNamed = level >= replaySince.replacedChecks && target !== undefined;
       const isReplaced = isNamed && target !== checkedTargetOf(value, inherited);
       const json =
         isReplaced || failsByResults(value, level)

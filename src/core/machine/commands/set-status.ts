@@ -1,5 +1,4 @@
 import { type LeaseId, NO_LEASE } from '../../../base/ids.js';
-import { since } from '../../../base/levels.js';
 import { need } from '../../model/grant.js';
 import { message } from '../../model/messages/message.js';
 import { instanceKey, selfPreservationKey, statusOverrideKey } from '../../model/registry-keys.js';
@@ -16,6 +15,7 @@ import { checkOwner, instanceNotFound } from '../registry/ownership.js';
 import { isRestoredInstance } from '../registry/restored.js';
 import { setSharerStatus } from '../registry/sharing.js';
 import { setStatusOverride, statusOverrideOf } from '../registry/status-overrides.js';
+import { replaySince } from '../replay-levels.js';
 import type { Result } from '../types.js';
 import type { CommandType } from './command-type.js';
 import { isLive } from './command-type.js';
@@ -84,7 +84,7 @@ export const setStatus: CommandType<'setStatus', SetStatusCommand> = {
     const isGuarded = command.status !== 'UP' && !command.lease && !command.force;
     const tooFew = isGuarded ? checkMinUsable(parts, command) : undefined;
     if (tooFew) return tooFew;
-    const supportsStatusOverrides = parts.level >= since.statusOverrides;
+    const supportsStatusOverrides = parts.level >= replaySince.statusOverrides;
     if (supportsStatusOverrides && command.operatorName)
       return applyStatusOverride(parts, command, command.operatorName);
     const key = instanceKey(command.namespace, command.service, command.instance);
@@ -136,7 +136,7 @@ function applyStatusOverride(parts: Parts, command: SetStatusCommand, operatorNa
       ? evacuationStatusOverride(parts, service)
       : undefined;
     const overridden = withStatusOverride(keys.newest(entry).value, override ?? evacuation, atMs);
-    const direct = parts.level >= since.fullTimeline && command.direct;
+    const direct = parts.level >= replaySince.fullTimeline && command.direct;
     const json = overridden && direct ? withReportedStatus(overridden, 'anybody', direct, '', atMs) : overridden;
     if (json !== undefined) keys.put(key, json, entry.lease);
   }

@@ -1,11 +1,12 @@
 /** Stateless txn validation. The protocol adapters also call it before proposing a txn. */
 
 import type { Key } from '../../../base/ids.js';
-import { since } from '../../../base/levels.js';
+import { FIRST_LEVEL } from '../../../base/levels.js';
 import { limits } from '../../../base/limits.js';
 import { upperBound } from '../../../base/ranges.js';
 import { message } from '../../model/messages/message.js';
 import { failure } from '../failure.js';
+import { replaySince } from '../replay-levels.js';
 import type { ErrorResult, Operation, TxnCommand } from '../types.js';
 
 /**
@@ -16,7 +17,7 @@ import type { ErrorResult, Operation, TxnCommand } from '../types.js';
  * Unlike etcd, this also detects a put followed by a delete in sibling nested txns.
  * @returns undefined if the txn is valid
  */
-export function validateTxn(txn: TxnCommand, level: number = since.first): ErrorResult | undefined {
+export function validateTxn(txn: TxnCommand, level: number = FIRST_LEVEL): ErrorResult | undefined {
   const maxRecords = maxRecordsAt(level);
   if (!fits(txn, txn.ownsRecords ? maxRecords : limits.changesPerPublish)) {
     return failure(
@@ -31,7 +32,7 @@ export function validateTxn(txn: TxnCommand, level: number = since.first): Error
 
 /** The size limit for a txn with `ownsRecords`, in which a protocol adapter changes its own records. */
 export function maxRecordsAt(level: number): number {
-  return level >= since.registryTxn ? limits.recordsPerRegistryTxn : limits.recordsPerTxn;
+  return level >= replaySince.registryTxn ? limits.recordsPerRegistryTxn : limits.recordsPerTxn;
 }
 
 /**

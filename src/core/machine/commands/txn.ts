@@ -2,7 +2,6 @@
 
 import { assert, unreachable } from '../../../base/assert.js';
 import type { Key, LeaseId } from '../../../base/ids.js';
-import { since } from '../../../base/levels.js';
 import { ttlRoot } from '../../model/consul-keys.js';
 import { need } from '../../model/grant.js';
 import { missingForKeys, restrictTxn } from '../auth/key-permissions.js';
@@ -16,6 +15,7 @@ import { reservedKey, touchesReserved } from '../kv/reserved.js';
 import type { Parts } from '../parts.js';
 import { checkTxnQuota } from '../quotas/txn-quota.js';
 import { resourcesOfTxn, scopeOfTxn } from '../registry/adapter-records.js';
+import { replaySince } from '../replay-levels.js';
 import type { DeleteRangeCommand, ErrorResult, Operation, OperationResult, TxnCommand, TxnResult } from '../types.js';
 import { checkRawPut } from '../znodes/discovery/raw-puts.js';
 import type { CommandType } from './command-type.js';
@@ -64,12 +64,12 @@ export const txn: CommandType<'txn', TxnCommand> = {
 };
 
 function isForbidden(parts: Parts, txn: TxnCommand): boolean {
-  const mayWriteAll = txn.ownsRecords && parts.level >= since.ownedRecords;
+  const mayWriteAll = txn.ownsRecords && parts.level >= replaySince.ownedRecords;
   return !mayWriteAll && touchesReserved(parts.keys, txn);
 }
 
 function registryOn(parts: Parts, txn: TxnCommand, path: Path): TxnCommand['registry'] {
-  return txn.ownsRecords && parts.level >= since.registryTxn && path.next() ? txn.registry : undefined;
+  return txn.ownsRecords && parts.level >= replaySince.registryTxn && path.next() ? txn.registry : undefined;
 }
 
 /**

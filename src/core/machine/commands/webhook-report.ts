@@ -1,6 +1,5 @@
 /** The command with which the leader reports the outcome of a delivery, or a change in the members' alarms. */
 import { MEMBER } from '../../../base/ids.js';
-import { since } from '../../../base/levels.js';
 import { need } from '../../model/grant.js';
 import { message } from '../../model/messages/message.js';
 import type { Webhook } from '../../model/webhook.js';
@@ -8,6 +7,7 @@ import type { AlarmData } from '../../model/webhook-event.js';
 import { failure, levelTooLow } from '../failure.js';
 import { scopes } from '../gate.js';
 import type { Parts } from '../parts.js';
+import { replaySince } from '../replay-levels.js';
 import { asJson, type CommandType, hasNoEntry } from './command-type.js';
 
 /** The webhook as it was when the attempt started. */
@@ -28,7 +28,7 @@ export const webhookReport: CommandType<'webhookReport', WebhookReportCommand> =
   timeline: { omits: ['housekeeping'] },
   undo: hasNoEntry,
   apply(parts, command) {
-    if (parts.level < since.webhooks) return levelTooLow('webhooks need feature level 14');
+    if (parts.level < replaySince.webhooks) return levelTooLow('webhooks need feature level 14');
     if (parts.principal !== MEMBER) return failure('PERMISSION_DENIED', message('webhookReportDenied'));
     if (command.report === 'alarms') parts.webhooks.reportAlarms(command.raised, command.cleared);
     else recordAttempt(parts, command);

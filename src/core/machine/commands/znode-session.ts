@@ -4,13 +4,13 @@
  */
 
 import { ANONYMOUS, type LeaseId, type Principal } from '../../../base/ids.js';
-import { since } from '../../../base/levels.js';
 import { need } from '../../model/grant.js';
 import { levelTooLow } from '../failure.js';
 import { LEASE_BYTES } from '../footprint.js';
 import { scopes } from '../gate.js';
 import { leaseNotFound } from '../leases/grant.js';
 import { checkUserQuota } from '../quotas/demand.js';
+import { replaySince } from '../replay-levels.js';
 import type { CommandType } from './command-type.js';
 import { hasNoEntry } from './command-type.js';
 import { leaseRevoke } from './lease-revoke.js';
@@ -42,7 +42,7 @@ export const znodeSession: CommandType<'znodeSession', ZnodeSessionCommand> = {
   undo: hasNoEntry,
   apply(parts, { id, epoch, ttlMs, passwordHash, owner }) {
     const { leases, clock } = parts;
-    if (parts.level < since.znodes) return levelTooLow('znodes need all members to know them');
+    if (parts.level < replaySince.znodes) return levelTooLow('znodes need all members to know them');
     const known = leases.get(id);
     if (epoch !== (known ? known.session?.epoch : 0)) return leaseNotFound(id);
     if (ttlMs === 0) return leaseRevoke.apply(parts, { kind: 'leaseRevoke', id }, false);
@@ -53,7 +53,7 @@ export const znodeSession: CommandType<'znodeSession', ZnodeSessionCommand> = {
     if (error) return error;
     parts.znodes.activate();
     const lease = known ?? leases.grant(id, ttlMs, clock, 'client');
-    const isLogin = owner !== undefined && parts.level >= since.leaseOwners;
+    const isLogin = owner !== undefined && parts.level >= replaySince.leaseOwners;
     if (isLogin) leases.update(lease, { owner });
     if (!known || !isLogin) leases.update(lease, { session: { epoch: epoch + 1, passwordHash } });
     leases.setTtl(lease, ttlMs);

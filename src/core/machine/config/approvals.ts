@@ -1,8 +1,9 @@
 /** Approval counting. Approvals are counted per person, not per user account. */
-import { since } from '../../../base/levels.js';
+
 import { type Proposal, permissionsFor, type Signature } from '../../model/proposal.js';
 import { personOf } from '../../model/users.js';
 import type { Parts } from '../parts.js';
+import { replaySince } from '../replay-levels.js';
 import type { AuthView } from '../views.js';
 
 interface State {
@@ -22,7 +23,7 @@ export function signatureOf({ auth, principal }: Parts): Signature | undefined {
  * it proposed or approved, and as the person it belongs to now.
  */
 export function isSignerAmong({ auth, level }: State, signature: Signature, others: readonly Signature[]): boolean {
-  const isNamesake = level >= since.namesakes ? hasShortName : hadShortName;
+  const isNamesake = level >= replaySince.namesakes ? hasShortName : hadShortName;
   const namesOf = ({ user, person }: Signature) => {
     const current = auth.users.get(user);
     return [user, person, current ? personOf(current) : user];
@@ -74,7 +75,7 @@ export function approversOf(state: State, { authors, approvers }: Proposal): Sig
  */
 export function withoutLapsedApprovals(state: State, proposal: Proposal): Proposal {
   const { auth, level } = state;
-  if (level < since.lapsedApprovals || !auth.enabled) return proposal;
+  if (level < replaySince.lapsedApprovals || !auth.enabled) return proposal;
   if (!proposal.isDue && approversOf(state, proposal).length >= approvalsNeeded(state, proposal)) return proposal;
   const needs = permissionsFor('approve', proposal);
   const mayApprove = ({ id }: Signature): boolean => {

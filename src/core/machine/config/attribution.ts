@@ -1,8 +1,9 @@
 /** Adds what the cluster knows about a write to what its caller stated. */
-import { since } from '../../../base/levels.js';
+
 import type { DocumentName } from '../../model/config-keys.js';
 import type { VersionLabel } from '../../model/publication.js';
 import type { Parts } from '../parts.js';
+import { replaySince } from '../replay-levels.js';
 import { signatureOf } from './approvals.js';
 
 /** The metadata that the history records. Every write needs one, so none can omit the user. */
@@ -14,7 +15,7 @@ export interface Attribution extends VersionLabel {
 
 /** Returns the user to record for the current command, or undefined if its caller is anonymous. */
 export function callingUser(parts: Parts): string | undefined {
-  return parts.level >= since.provenance ? signatureOf(parts)?.user : undefined;
+  return parts.level >= replaySince.provenance ? signatureOf(parts)?.user : undefined;
 }
 
 export function attributeToCaller(parts: Parts, label: VersionLabel, restored?: Attribution['restored']): Attribution {
@@ -28,6 +29,6 @@ export function attributeTo(
   { author, comment, publishedAtMs, commit }: VersionLabel,
   restored?: Attribution['restored'],
 ): Attribution {
-  if (level < since.provenance) return { author, comment, publishedAtMs, user: undefined };
+  if (level < replaySince.provenance) return { author, comment, publishedAtMs, user: undefined };
   return { author: author || (user ?? ''), comment, publishedAtMs, user, commit, restored };
 }

@@ -2,11 +2,11 @@
  * Content type inheritance. The member that received a write fills in the type from its own state, which may be stale.
  */
 
-import { since } from '../../../base/levels.js';
 import { fullName } from '../../model/config-keys.js';
 import { message } from '../../model/messages/message.js';
 import { type Publication, withKeptType, withKeptTypes } from '../../model/publication.js';
 import type { Parts } from '../parts.js';
+import { replaySince } from '../replay-levels.js';
 import type { ErrorResult } from '../types.js';
 import { staleError } from './staleness.js';
 
@@ -15,12 +15,12 @@ import { staleError } from './staleness.js';
  * merged, because those steps depend on the type.
  */
 export function withCurrentTypes<Command extends Publication>(parts: Parts, command: Command): Command {
-  if (parts.level < since.stickyContentType || command.preparedAt !== undefined) return command;
+  if (parts.level < replaySince.stickyContentType || command.preparedAt !== undefined) return command;
   return withKeptTypes(command, parts);
 }
 
 export function checkKeptTypes(parts: Parts, { changes }: Publication): ErrorResult | undefined {
-  if (parts.level < since.stickyContentType) return undefined;
+  if (parts.level < replaySince.stickyContentType) return undefined;
   const outdated = changes.find((change) => withKeptType(change, parts) !== change);
   return outdated && staleError(message('contentTypeChanged', fullName(outdated)));
 }

@@ -3,13 +3,12 @@
  * it.
  */
 import { type Key, NO_LEASE, type Principal } from '../../../base/ids.js';
-import { since } from '../../../base/levels.js';
 import { limits } from '../../../base/limits.js';
 import { prefixRange } from '../../../base/ranges.js';
 import { type ConfigVersion, type DocumentName, fullName, historyKey } from '../../model/config-keys.js';
 import type { KeyVersion } from '../../model/key-version.js';
 import type { LayeredSource } from '../../model/layers.js';
-import { type Message, message, storedAt } from '../../model/messages/message.js';
+import { type Message, message } from '../../model/messages/message.js';
 import {
   authorOf,
   contentKey,
@@ -25,7 +24,9 @@ import {
   proposalKey,
 } from '../../model/proposal.js';
 import type { ConfigChange, ConfigContent } from '../../model/publication.js';
+import { storedAt } from '../failure.js';
 import type { KeySpace } from '../kv/key-space.js';
+import { replaySince } from '../replay-levels.js';
 import { configVersion } from './config-view.js';
 import type { DocumentVersions } from './document-versions.js';
 
@@ -53,7 +54,7 @@ export class ProposalTable {
 
   /** True if layers are merged again when a proposal is published or undone. Changes to layers then do not block it. */
   get remergesLayers(): boolean {
-    return this.level() >= since.stableHistory;
+    return this.level() >= replaySince.stableHistory;
   }
 
   get(id: number): Proposal | undefined {

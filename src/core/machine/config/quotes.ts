@@ -2,14 +2,15 @@
  * A consumer's error text may quote a document. Canary analysis stores it with the release, from where it gets into the
  * errors about content that was rolled back, and into the proposals that those errors stop.
  */
-import { since } from '../../../base/levels.js';
+
 import type { DocumentName } from '../../model/config-keys.js';
 import { withoutQuote } from '../../model/messages/message.js';
 import type { Parts } from '../parts.js';
+import { replaySince } from '../replay-levels.js';
 
 /** Erases the texts that may quote a version that is not in use, in the open revision. */
 export function eraseQuotes({ releases, proposals, level }: Parts, name: DocumentName, version: number): void {
-  if (level < since.redactedQuotes) return;
+  if (level < replaySince.redactedQuotes) return;
   const { namespace, key } = name;
   // The consumers on the stable version are quoted too.
   const related = releases

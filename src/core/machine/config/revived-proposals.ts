@@ -1,14 +1,14 @@
-import { since } from '../../../base/levels.js';
 import { message } from '../../model/messages/message.js';
 import { isHeld, isScheduled } from '../../model/proposal.js';
 import type { Parts } from '../parts.js';
+import { replaySince } from '../replay-levels.js';
 
 /**
  * Holds the scheduled proposals after a fork. The abandoned era may have withdrawn them, or removed their authors.
  * Temporary changes are still reverted.
  */
 export function holdRevivedProposals({ level, proposals, keys }: Parts, atMs: number): void {
-  if (level < since.heldProposals) return;
+  if (level < replaySince.heldProposals) return;
   for (const { id } of proposals.openHeads().reverse()) {
     const proposal = proposals.get(id);
     if (!proposal || !isScheduled(proposal) || isHeld(proposal)) continue;

@@ -5,13 +5,13 @@
  */
 
 import type { Key } from '../../../base/ids.js';
-import { since } from '../../../base/levels.js';
 import { configKey, type DocumentName, fullName } from '../../model/config-keys.js';
 import type { Layer } from '../../model/layers.js';
 import { type Message, message } from '../../model/messages/message.js';
 import type { ConfigChange, Publication } from '../../model/publication.js';
 import { failure } from '../failure.js';
 import type { Parts } from '../parts.js';
+import { replaySince } from '../replay-levels.js';
 import type { ErrorResult } from '../types.js';
 
 /** Returns the error that makes the member that received the request prepare its command again. */
@@ -25,7 +25,7 @@ export function checkUnchanged(
   key: Key,
   revision: number | undefined,
 ): ErrorResult | undefined {
-  if (revision === undefined || level < since.fullTimeline) return undefined;
+  if (revision === undefined || level < replaySince.fullTimeline) return undefined;
   const entry = keys.index.get(key);
   return (entry?.live ? entry.modRevision : 0) === revision ? undefined : staleError(message('changedSinceRead'));
 }

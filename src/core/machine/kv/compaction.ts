@@ -3,13 +3,13 @@
  * incrementally, a few keys per log entry. A compaction covers the whole cluster, or one tenant (quotas/history-floors.ts).
  */
 import { type Key, type Revision, revision as revisionOf } from '../../../base/ids.js';
-import { since } from '../../../base/levels.js';
 import { ABOVE_ALL_KEYS } from '../../../base/ranges.js';
 import { message } from '../../model/messages/message.js';
 import type { Bounds } from '../bounds.js';
 import { failure } from '../failure.js';
 import type { HistoryFloor, TenantHistory } from '../quotas/history-floors.js';
 import { historyRangesOf, locationOf, locationOfTarget } from '../quotas/key-location.js';
+import { replaySince } from '../replay-levels.js';
 import type { Result } from '../types.js';
 import { Graveyard } from './graveyard.js';
 import type { Journal } from './journal.js';
@@ -56,7 +56,7 @@ export class Compaction {
         compacted: String(keys.compactedRevision),
       });
     }
-    if (this.level() >= since.graveyard) this.graveyard.beforeCompaction(revisionOf(wanted));
+    if (this.level() >= replaySince.graveyard) this.graveyard.beforeCompaction(revisionOf(wanted));
     keys.compactedRevision = revisionOf(wanted);
     keys.floors.removeUpTo(keys.compactedRevision);
     this.cursor = FIRST_KEY;
@@ -152,7 +152,7 @@ export class Compaction {
     });
     for (const [key, deletedAt] of deadKeys) {
       index.remove(key);
-      if (this.level() >= since.graveyard) this.graveyard.bury(key, deletedAt);
+      if (this.level() >= replaySince.graveyard) this.graveyard.bury(key, deletedAt);
     }
     return stoppedAt;
   }

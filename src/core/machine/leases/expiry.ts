@@ -10,7 +10,6 @@
 import { assert, present } from '../../../base/assert.js';
 import { type Key, type LeaseId, NO_LEASE } from '../../../base/ids.js';
 import { isObject, parseObject } from '../../../base/json/json-object.js';
-import { since } from '../../../base/levels.js';
 import { prefixEnd } from '../../../base/ranges.js';
 import { wouldTrigger } from '../../../base/registry/self-preservation.js';
 import { agentRoot } from '../../model/consul-keys.js';
@@ -25,6 +24,7 @@ import type { ServiceState } from '../registry/services.js';
 import { handOverInstances } from '../registry/sharing.js';
 import { deleteLeased, renewIfListed } from '../registry/status-overrides.js';
 import { explainsMissedRenewals, hasRenewedInstance, isUnrenewed } from '../registry/unrenewed.js';
+import { replaySince } from '../replay-levels.js';
 import { extendedDeadline } from './extension.js';
 import { grant } from './grant.js';
 import type { Lease } from './leases.js';
@@ -38,14 +38,14 @@ type Fate = 'forgotten' | 'replaced' | 'remembered' | 'suspect';
  */
 export function expire(parts: Parts, batch: Batch): void {
   const { services, leases, clock, bounds } = parts;
-  const extendsLeases = parts.level >= since.leaseExtension;
+  const extendsLeases = parts.level >= replaySince.leaseExtension;
   const overload = extendsLeases ? batch.overload : undefined;
   // An entry without a timestamp, such as a new leader's first, cannot carry an overload notice. Leases that earlier
   // entries left overdue wait for the next batch.
   const mayExpire = !extendsLeases || batch.clock > 0;
   const run = new Expiry(
     parts,
-    batch.partitioned === true && parts.level >= since.partitionHolds,
+    batch.partitioned === true && parts.level >= replaySince.partitionHolds,
     explainsMissedRenewals(parts, batch),
   );
   services.endCoveredHolds(clock);
@@ -103,13 +103,13 @@ class Expiry {
     const fates = this.fatesOf(names, lease);
     // From feature level `deferredSelfPreservation` on, expired instances that do not fit in this revision stay listed
     // until a later revision marks them as suspect.
-    const defersOverflow = level >= since.deferredSelfPreservation;
+    const defersOverflow = level >= replaySince.deferredSelfPreservation;
     const waiting: Key[] = [];
     this.suspectsLeft = bounds.instancesPerRevision;
     for (const key of names) {
       const entry = keys.index.get(key);
       if (entry === undefined) continue;
-      if (level >= since.unrenewedHosts && key.startsWith(agentRoot))
+      if (level >= replaySince.unrenewedHosts && key.startsWith(agentRoot))
         this.parts.resumption.onAgentExpired(key, isUnrenewed(this.parts, lease));
       if (!key.startsWith(REGISTRY_ROOT)) keys.delete(key, entry);
       else if (
@@ -162,13 +162,15 @@ class Expiry {
     const { keys, level, discovery } = this.parts;
     // An instance that a znode registered ends with that znode. ZooKeeper's clients could not see it as suspect.
     if (discovery.hasSource(key)) return true;
-    const entry = level >= since.instanceConditions && key.startsWith(REGISTRY_ROOT) ? keys.index.get(key) : undefined;
+    const entry =
+      level >= replaySince.instanceConditions && key.startsWith(REGISTRY_ROOT) ? keys.index.get(key) : undefined;
     if (entry === undefined) return false;
     const instance = parseObject(keys.newest(entry).value) ?? {};
     // A service's exported pods share one long lease, so they always expire together, and are outdated by then.
-    if (level >= since.exportExpiry && isObject(instance.origin) && instance.origin.kind === 'kubernetes') return true;
+    if (level >= replaySince.exportExpiry && isObject(instance.origin) && instance.origin.kind === 'kubernetes')
+      return true;
     // Remote instances have their own rule (remote-preservation.ts).
-    if (level >= since.regions && regionOfJson(instance) !== undefined) return true;
+    if (level >= replaySince.regions && regionOfJson(instance) !== undefined) return true;
     // Stopping a drained instance is a planned change, even if nothing deregisters it.
     return conditionOfJson(instance) === 'withdrawn';
   }
@@ -243,7 +245,7 @@ class Expiry {
     for (const { key, entry } of found) {
       const recordLease = entry.lease;
       const { value } = keys.newest(entry);
-      const unrenewed = level >= since.resumption && leases.get(recordLease)?.expiredAt === undefined;
+      const unrenewed = level >= replaySince.resumption && leases.get(recordLease)?.expiredAt === undefined;
       const hold = this.internalLeaseFor(this.holdLeases, state.name, state.settings.guard.holdMs, unrenewed);
       keys.put(`${REGISTRY_ROOT}${key.slice(SELF_PRESERVATION_ROOT.length)}` as Key, value, hold.id);
       keys.delete(key, entry);
@@ -275,7 +277,7 @@ class Expiry {
     const name = `${service} ${unrenewed}`;
     const known = shared.get(name);
     if (known !== undefined && leases.get(known.id) === known) return known;
-    const expiredAt = level >= since.resumption && !unrenewed ? clock : undefined;
+    const expiredAt = level >= replaySince.resumption && !unrenewed ? clock : undefined;
     const granted = grant(this.parts, NO_LEASE, ttlMs, 'machine', expiredAt);
     assert(granted.kind === 'granted', 'self-preservation durations must be positive');
     shared.set(name, granted.lease);

@@ -1,10 +1,10 @@
 /** Creates leases: for clients, for registrations, and for the state machine's internal use. */
 import { mix } from '../../../base/hash.js';
 import { ANONYMOUS, type Index, type LeaseId, NO_LEASE, type Principal } from '../../../base/ids.js';
-import { since } from '../../../base/levels.js';
 import { message } from '../../model/messages/message.js';
 import { failure } from '../failure.js';
 import type { Parts } from '../parts.js';
+import { replaySince } from '../replay-levels.js';
 import type { ErrorResult } from '../types.js';
 import type { Lease, LeaseOrigin } from './leases.js';
 
@@ -32,12 +32,12 @@ export function grant(
     expiredAt,
   );
   const user = origin === 'registration' ? parts.auth.holderOf(parts.principal)?.user : undefined;
-  if (user && parts.level >= since.leaseOwners) parts.leases.setOwner(lease, user.id);
+  if (user && parts.level >= replaySince.leaseOwners) parts.leases.setOwner(lease, user.id);
   return { kind: 'granted', lease };
 }
 
 function creatorOf({ quotas, principal, level }: Parts): Principal | undefined {
-  const user = level >= since.quotas ? quotas.userOf(principal) : ANONYMOUS;
+  const user = level >= replaySince.quotas ? quotas.userOf(principal) : ANONYMOUS;
   return user === ANONYMOUS ? undefined : user;
 }
 

@@ -5,9 +5,9 @@
  * Cluster time stands still during an outage, so one shows as a jump in its distance from the leader's wall clock.
  */
 import type { Key } from '../../../base/ids.js';
-import { since } from '../../../base/levels.js';
 import { RecordMap } from '../auth/record-map.js';
 import type { Journal } from '../kv/journal.js';
+import { replaySince } from '../replay-levels.js';
 
 export const RESUMPTION_RECORD = 'resumption/';
 
@@ -64,7 +64,7 @@ export class ResumptionTable {
    * @param wallMs the entry's wall-clock time, or 0 if it has none
    */
   observe({ level, clock, keys, leases, services }: Context, wallMs: number, isFork: boolean): void {
-    if (level < since.resumption || wallMs === 0) return;
+    if (level < replaySince.resumption || wallMs === 0) return;
     // Without leases, cluster time stands still in a healthy cluster too.
     if (leases.size === 0 || services.isEmpty) {
       this.records.delete('');
@@ -85,10 +85,10 @@ export class ResumptionTable {
    * @param overloadedAt the cluster time at which a member was last overloaded
    */
   observeStorm({ level, clock }: Context, wallMs: number, overloadedAt: number): void {
-    if (level < since.stormRecovery) return;
+    if (level < replaySince.stormRecovery) return;
     const known = this.records.get('');
     if (!known?.last) return;
-    if (level >= since.unrenewedHosts) {
+    if (level >= replaySince.unrenewedHosts) {
       if (overloadedAt - (known.last.overloadedAt ?? 0) >= driftMs)
         this.records.set('', { ...known, last: { ...known.last, overloadedAt } });
       return;

@@ -4,9 +4,9 @@
  */
 import type { Key, Principal } from '../../../base/ids.js';
 import { parseObject } from '../../../base/json/json-object.js';
-import { since } from '../../../base/levels.js';
 import { message } from '../../model/messages/message.js';
 import type { Parts } from '../parts.js';
+import { replaySince } from '../replay-levels.js';
 import type { ErrorResult, InstanceWrite } from '../types.js';
 import { bytesCeiling, countCeiling, isUnderPressure, OVERDRAFT_FACTOR } from './ceilings.js';
 import { quotaExceeded } from './errors.js';
@@ -48,7 +48,7 @@ export class StorageDemand {
   /** @param countsServices if true, the old revisions of services count against the byte quotas too */
   constructor(
     private readonly parts: Parts,
-    private readonly countsServices = parts.level < since.tenantHistory,
+    private readonly countsServices = parts.level < replaySince.tenantHistory,
   ) {}
 
   /** @param isIndirect if true, the put is charged only to accounts that the command has charged already */
@@ -70,7 +70,7 @@ export class StorageDemand {
 
   /** Charges growth that is accepted at a full quota, until the lasting data reaches the quota's ceiling. */
   overdraw(key: Key, bytes: number): this {
-    if (this.parts.level < since.quotaCeilings) return this;
+    if (this.parts.level < replaySince.quotaCeilings) return this;
     const { namespace, name } = locationOf(key);
     for (const account of this.parts.quotas.accountsOf(namespace, name)) {
       const id = `${account.scope}/${account.name}`;
@@ -175,7 +175,7 @@ export function checkUserQuota(
 
 /** Checks leases that are granted at a full quota. */
 export function checkLeaseCeiling({ quotas, principal, wallMs, level }: Parts, added: number): ErrorResult | undefined {
-  const quota = level < since.quotaCeilings ? undefined : quotas.ofCaller(principal, wallMs);
+  const quota = level < replaySince.quotaCeilings ? undefined : quotas.ofCaller(principal, wallMs);
   if (quota?.limits.leases === undefined) return undefined;
   const used = quotas.usageOfUser(quotas.userOf(principal)).leases;
   return exceeds(used, added, countCeiling(quota.limits.leases)) ? quotaExceeded(quota, 'leases', used) : undefined;

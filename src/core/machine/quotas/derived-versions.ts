@@ -2,11 +2,12 @@
  * Limits the history that a layer's edits add to its dependents. Rejecting them would let any dependent block the
  * layer, so under a nearly full quota they replace each other instead.
  */
-import { since } from '../../../base/levels.js';
+
 import { type ConfigVersion, configKey, type DocumentName } from '../../model/config-keys.js';
 import { configVersion } from '../config/config-view.js';
 import { differsOnlyByLayers } from '../config/proposal-table.js';
 import type { Parts } from '../parts.js';
+import { replaySince } from '../replay-levels.js';
 import { isUnderPressure } from './ceilings.js';
 
 /**
@@ -16,7 +17,7 @@ import { isUnderPressure } from './ceilings.js';
 export function replaceableVersion(parts: Parts, name: DocumentName): ConfigVersion | undefined {
   const { documents, keys, quotas } = parts;
   const { namespace, key } = name;
-  if (parts.level < since.quotaCeilings || !isUnderPressure(quotas, configKey(namespace, key))) return undefined;
+  if (parts.level < replaySince.quotaCeilings || !isUnderPressure(quotas, configKey(namespace, key))) return undefined;
   const unstable = documents.unstableVersions(namespace, key);
   const [before, stable] = documents
     .keptVersions(namespace, key)

@@ -1,12 +1,12 @@
 /** Checks a publication against the tenant quotas, and shortens document histories before they fill a quota. */
 
-import { since } from '../../../base/levels.js';
 import { configKey, type DocumentName, historyKey } from '../../model/config-keys.js';
 import type { ConfigContent, Publication } from '../../model/publication.js';
 import type { Release } from '../../model/releases/release.js';
 import type { Rollout } from '../../model/releases/rollout.js';
 import { configVersion } from '../config/config-view.js';
 import type { Parts } from '../parts.js';
+import { replaySince } from '../replay-levels.js';
 import type { ErrorResult } from '../types.js';
 import { isUnderPressure, OVERDRAFT_FACTOR } from './ceilings.js';
 import { demandOf, type StorageDemand } from './demand.js';
@@ -19,7 +19,7 @@ const VERSION_HEAD_BYTES = 256;
 
 /** Returns how many stable versions, and how many aborted ones, a document keeps when it gets a new version. */
 export function versionsToKeep({ quotas, proposals, bounds, level }: Parts, name: DocumentName): number {
-  const measure = level < since.tenantHistory ? 'bytes' : 'lastingBytes';
+  const measure = level < replaySince.tenantHistory ? 'bytes' : 'lastingBytes';
   const isTight = isUnderPressure(quotas, configKey(name.namespace, name.key), measure);
   // A temporary change needs the version before it, for its undo.
   return isTight && !proposals.activeTemporary(name)

@@ -4,7 +4,6 @@ import { asBuffer } from '../../../base/bytes.js';
 import type { Key } from '../../../base/ids.js';
 import { keyOf } from '../../../base/ids.js';
 import { isObject, type JsonObject, parseObject } from '../../../base/json/json-object.js';
-import { since } from '../../../base/levels.js';
 import { prefixEnd } from '../../../base/ranges.js';
 import { nodeMaintenance, nodeRoot, textOfKeyPart } from '../../model/agent-record.js';
 import { NACOS_SERVICE_ROOT, parseInstanceKey } from '../../model/registry-keys.js';
@@ -13,6 +12,7 @@ import { type ChangeScope, scopes } from '../gate.js';
 import { compareSucceeds } from '../kv/compare.js';
 import { eachKey } from '../kv/range.js';
 import type { Parts } from '../parts.js';
+import { replaySince } from '../replay-levels.js';
 import type { DeleteRangeCommand, NodeFault, Operation, PutCommand, TxnCommand } from '../types.js';
 
 type ServiceWrite = (PutCommand | DeleteRangeCommand) & { readonly key: `${typeof NACOS_SERVICE_ROOT}${string}` };
@@ -23,7 +23,7 @@ const none: readonly never[] = [];
 export function scopeOfTxn(parts: Parts, txn: TxnCommand): ChangeScope {
   if (!txn.ownsRecords) return scopes.noNamespace;
   const managed = txn.success.filter(isServiceWrite).filter((write) => isByOperator(parts, write));
-  if (managed.length === 0 || parts.level < since.fullTimeline) return scopes.instances;
+  if (managed.length === 0 || parts.level < replaySince.fullTimeline) return scopes.instances;
   // Otherwise the txn writes nothing, and the adapter decides again.
   const succeeds = txn.compares.every((compare) => compareSucceeds(parts.keys, compare));
   return scopes.ordinary(succeeds ? managed.map(({ key }) => nameOf(key)) : []);

@@ -4,11 +4,11 @@
 
 import type { LeaseId } from '../../../base/ids.js';
 import { isObject, parseObject } from '../../../base/json/json-object.js';
-import { since } from '../../../base/levels.js';
 import { conditionOf, type InstanceCondition } from '../../../base/registry/condition.js';
 import { regionOriginKind } from '../../../base/registry/origin.js';
 import { type InstanceFields, instanceBytes } from '../../model/instance.js';
 import { defaultHealth, defaultStatus } from '../../model/instance-status.js';
+import { replaySince } from '../replay-levels.js';
 import { registeredStatus, type StatusOverride } from './instance-status-json.js';
 import { type WeightOverride, weightFields } from './instance-weight-json.js';
 import { isHeldOnLostHost, reportedFault } from './reported-health.js';
@@ -51,7 +51,7 @@ export function regionOfJson({ origin }: InstanceFields): string | undefined {
   return isObject(origin) && origin.kind === regionOriginKind ? String(origin.name) : undefined;
 }
 
-/** Registrations have an origin only from feature level `since.origins` on. */
+/** Registrations have an origin only from feature level `replaySince.origins` on. */
 function isChecked(instance: InstanceFields, serviceChecks: boolean): boolean {
   return instance.checks !== undefined || (serviceChecks && instance.origin === undefined);
 }
@@ -62,7 +62,7 @@ function hasPassed(instance: InstanceFields): boolean {
 
 /** Returns the `neverPassed` field for an instance that gets this health. */
 function neverPassedField(health: unknown, before: InstanceFields | undefined, level: number): InstanceFields {
-  if (level < since.instanceConditions) return {};
+  if (level < replaySince.instanceConditions) return {};
   return { neverPassed: (health === 'FAILING' && !(before && hasPassed(before))) || undefined };
 }
 
@@ -99,7 +99,7 @@ export function withResults(
 
 /** Returns true if the instance's stored check results make it fail. The service's checks must not override that. */
 export function failsByResults(json: Uint8Array, level: number): boolean {
-  return level >= since.registryTxn && reportedFault(parseObject(json) ?? {}) !== undefined;
+  return level >= replaySince.registryTxn && reportedFault(parseObject(json) ?? {}) !== undefined;
 }
 
 function healthFields(
@@ -157,7 +157,7 @@ function sameEndpoint(a: InstanceFields, b: InstanceFields): boolean {
 
 /**
  * Returns the status reason and timestamp, which are kept from the previous registration if the status is unchanged.
- * Used only below feature level `since.statusOverrides`; for later levels, see instance-status-json.ts.
+ * Used only below feature level `replaySince.statusOverrides`; for later levels, see instance-status-json.ts.
  */
 function statusSince(
   instance: InstanceFields,
@@ -173,7 +173,7 @@ function statusSince(
 
 /**
  * Returns the registration with a new status, or undefined if it is not a JSON object. Used only below feature level
- * `since.statusOverrides`.
+ * `replaySince.statusOverrides`.
  */
 export function withStatus(json: Uint8Array, status: string, reason: string, atMs: number): Uint8Array | undefined {
   const instance = parseObject(json);
@@ -201,7 +201,7 @@ export function withHealth(
 ): Uint8Array | undefined {
   const instance = parseObject(json);
   if (instance === undefined || !isChecked(instance, serviceChecks)) return undefined;
-  const recovers = level >= since.heldRecovery && health === 'PASSING' && healthOf(instance) === 'FAILING';
+  const recovers = level >= replaySince.heldRecovery && health === 'PASSING' && healthOf(instance) === 'FAILING';
   // The reason is stored in replicated state and must stay byte for byte.
   if (recovers && isHeld(instance))
     return changedHealth(instance, 'SUSPECT', 'its lease has expired, but its checks pass again', atMs, level);
@@ -227,7 +227,7 @@ export function asSuspect(json: Uint8Array, lease: LeaseId, reason: string, atMs
   if (instance === undefined) return json;
   const held = { ...instance, lease };
   if (healthOf(held) === 'FAILING') return instanceBytes(held);
-  const health = level < since.instanceConditions || hasPassed(held) ? 'SUSPECT' : 'FAILING';
+  const health = level < replaySince.instanceConditions || hasPassed(held) ? 'SUSPECT' : 'FAILING';
   return changedHealth(held, health, reason, atMs, level);
 }
 

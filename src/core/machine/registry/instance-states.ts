@@ -5,13 +5,13 @@
 
 import type { Key } from '../../../base/ids.js';
 import { type JsonObject, parseObject } from '../../../base/json/json-object.js';
-import { since } from '../../../base/levels.js';
 import { prefixRange } from '../../../base/ranges.js';
 import type { InstanceCondition } from '../../../base/registry/condition.js';
 import type { InstanceCounts } from '../../model/change-entry.js';
 import { defaultStatus } from '../../model/instance-status.js';
 import { parseInstanceKey, servicePrefix, syncNamespace } from '../../model/registry-keys.js';
 import type { KeySpace } from '../kv/key-space.js';
+import { replaySince } from '../replay-levels.js';
 import type { KeyChange } from '../types.js';
 import { conditionOfJson, regionOfJson } from './instance-json.js';
 
@@ -118,7 +118,7 @@ export class InstanceStates {
     if (after.instances > 0 || hasRemote) this.services.set(name, tally);
     else this.services.delete(name);
     const action = hasRemote ? 'failover' : 'failback';
-    const areReplicas = changed.namespace === syncNamespace && this.level() >= since.partialFailover;
+    const areReplicas = changed.namespace === syncNamespace && this.level() >= replaySince.partialFailover;
     const failover = hasRemote === hadRemote || areReplicas ? undefined : ({ action, region } as const);
     return { namespace: changed.namespace, service: changed.service, before, after, instances, failover };
   }
@@ -149,7 +149,7 @@ export class InstanceStates {
       isOverridden: Boolean(instance?.mark),
       isEvacuated: instance?.evacuated === true,
       version: typeof instance?.version === 'string' ? instance.version : '',
-      region: instance && this.level() >= since.regions ? regionOfJson(instance) : undefined,
+      region: instance && this.level() >= replaySince.regions ? regionOfJson(instance) : undefined,
     };
   }
 }

@@ -1,7 +1,6 @@
 /** A service's minimum of usable instances. The state machine enforces it, so concurrent drains cannot both pass. */
 import type { Key } from '../../../base/ids.js';
 import { parseObject } from '../../../base/json/json-object.js';
-import { since } from '../../../base/levels.js';
 import { prefixEnd } from '../../../base/ranges.js';
 import { conditionOf } from '../../../base/registry/condition.js';
 import { defaultHealth, defaultStatus } from '../../model/instance-status.js';
@@ -10,6 +9,7 @@ import { instanceKey, servicePrefix } from '../../model/registry-keys.js';
 import { failure } from '../failure.js';
 import { eachKey } from '../kv/range.js';
 import type { Parts } from '../parts.js';
+import { replaySince } from '../replay-levels.js';
 import type { ErrorResult } from '../types.js';
 
 interface Target {
@@ -21,7 +21,7 @@ interface Target {
 /** Returns an error if taking a usable instance out of service would leave fewer than the service's minimum. */
 export function checkMinUsable(parts: Parts, { namespace, service, instance }: Target): ErrorResult | undefined {
   const minimum = parts.services.get(`${namespace}/${service}`)?.settings.minUsable ?? 0;
-  if (minimum === 0 || parts.level < since.minUsable) return undefined;
+  if (minimum === 0 || parts.level < replaySince.minUsable) return undefined;
   const target = instanceKey(namespace, service, instance);
   const lost = servingEndpoint(parts, target);
   if (lost === undefined) return undefined;

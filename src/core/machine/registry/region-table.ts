@@ -2,10 +2,10 @@
 import { asBuffer, decodeJson } from '../../../base/bytes.js';
 import type { Key, LeaseId } from '../../../base/ids.js';
 import { type JsonObject, parseObject } from '../../../base/json/json-object.js';
-import { since } from '../../../base/levels.js';
 import { covers, type Evacuation, type EvacuationRecord } from '../../model/evacuation.js';
 import type { KeyVersion } from '../../model/key-version.js';
 import { EVACUATION_ROOT } from '../../model/registry-keys.js';
+import { replaySince } from '../replay-levels.js';
 import { conditionOfJson } from './instance-json.js';
 
 /** The part of a ServiceState that decides whether an evacuation applies. */
@@ -87,7 +87,7 @@ export class RegionTable {
   inEffect({ name, isCoveredRemotely }: ServiceCounts): Evacuation | undefined {
     if (this.evacuations.size === 0) return undefined;
     if (isCoveredRemotely) return this.covering(name);
-    if (this.#level() >= since.evacuationFallback) return undefined;
+    if (this.#level() >= replaySince.evacuationFallback) return undefined;
     for (const { isUsable } of this.heldCopies(name)) if (isUsable) return this.covering(name);
     return undefined;
   }

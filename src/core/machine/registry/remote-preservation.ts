@@ -6,12 +6,12 @@ import { assert, present } from '../../../base/assert.js';
 import { groupBy } from '../../../base/collections/group-by.js';
 import { type Key, NO_LEASE } from '../../../base/ids.js';
 import { parseObject } from '../../../base/json/json-object.js';
-import { since } from '../../../base/levels.js';
 import { instanceBytes } from '../../model/instance.js';
 import { REGISTRY_ROOT, serviceOf, syncNamespace } from '../../model/registry-keys.js';
 import { grant } from '../leases/grant.js';
 import type { Lease } from '../leases/leases.js';
 import type { Parts } from '../parts.js';
+import { replaySince } from '../replay-levels.js';
 import { asSuspect } from './instance-json.js';
 import type { ServiceState } from './services.js';
 
@@ -24,7 +24,7 @@ const reason = 'the region sync has stopped confirming it';
  */
 export function preserveRemoteInstances(parts: Parts, lease: Lease): void {
   const { keys, services, bounds, level, wallMs } = parts;
-  if (level < since.heldCopies) return;
+  if (level < replaySince.heldCopies) return;
   const nameOf = (key: Key) => serviceOf(key, REGISTRY_ROOT.length);
   const healthy = [...lease.keys].filter((key) => services.get(nameOf(key))?.isHealthyRemote(key));
   for (const [name, copies] of groupBy(healthy.sort(), nameOf)) {

@@ -18,7 +18,7 @@ export function reportedFault(instance: JsonObject): string | undefined {
   return fault && oneLine(fault);
 }
 
-/** Whether self-preservation overrides the node's fault. No instance has a hold below feature level `since.agents`. */
+/** Whether self-preservation overrides the node's fault. No instance has a hold below feature level `replaySince.agents`. */
 export function isHeldOnLostHost({ agent }: JsonObject): boolean {
   if (!isObject(agent) || typeof agent.heldUntilMs !== 'number' || agent.heldUntilMs <= 0) return false;
   return agent.nodeFault === faultOfChecks([lostHostCheck]);

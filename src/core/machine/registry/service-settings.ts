@@ -2,10 +2,10 @@
 
 import type { AllFields } from '../../../base/all-fields.js';
 import { isObject, type JsonObject, objectBytes, parseObject } from '../../../base/json/json-object.js';
-import { since } from '../../../base/levels.js';
 import type { SelfPreservationSettings } from '../../../base/registry/self-preservation.js';
 import type { ServiceSettings } from '../../../wire/proto/gen/quorate.js';
 import { selfPreservationDefaults } from '../../model/service-settings.js';
+import { replaySince } from '../replay-levels.js';
 
 export interface MachineSettings {
   readonly guard: SelfPreservationSettings;
@@ -36,9 +36,9 @@ export function parseSettings(json: Uint8Array): MachineSettings {
 
 /** Every client can send the omitted fields. A new one must be kept, or an older client's write would remove it. */
 const keptSince = {
-  routing: since.serviceRouting,
-  minDrainMs: since.minDrainTime,
-  minUsable: since.minUsable,
+  routing: replaySince.serviceRouting,
+  minDrainMs: replaySince.minDrainTime,
+  minUsable: replaySince.minUsable,
 } satisfies AllFields<ServiceSettings, 'namespace' | 'name' | 'version' | 'guard' | 'policy' | 'checks'>;
 
 /** Adds the stored value of each setting that older clients cannot send, unless the new settings have one. */

@@ -6,7 +6,6 @@
 import { asBuffer } from '../../../base/bytes.js';
 import { clusterTime, type Key, type LeaseId } from '../../../base/ids.js';
 import { parseObject } from '../../../base/json/json-object.js';
-import { since } from '../../../base/levels.js';
 import { RESERVED_ROOT } from '../../../base/ranges.js';
 import { regionOriginKind } from '../../../base/registry/origin.js';
 import { hasRecovered } from '../../../base/registry/self-preservation.js';
@@ -22,6 +21,7 @@ import {
 import { matchesText } from '../../model/service-pattern.js';
 import type { KeyEntry } from '../kv/key-index.js';
 import type { LeaseTable } from '../leases/leases.js';
+import { replaySince } from '../replay-levels.js';
 import { conditionOfJson, regionOfJson } from './instance-json.js';
 import { RegionTable } from './region-table.js';
 import { type MachineSettings, NO_SETTINGS, parseSettings } from './service-settings.js';
@@ -54,12 +54,12 @@ export class ServiceState {
 
   /** The number of listed instances that are not remote. */
   get local(): number {
-    return this.listed - (this.#level() >= since.regions ? (this.remotes?.size ?? 0) : 0);
+    return this.listed - (this.#level() >= replaySince.regions ? (this.remotes?.size ?? 0) : 0);
   }
 
   /** True if a remote instance is healthy. Consumers then need no suspect ones. */
   get isCoveredRemotely(): boolean {
-    return this.healthyRemotes > 0 && this.#level() >= since.regions;
+    return this.healthyRemotes > 0 && this.#level() >= replaySince.regions;
   }
 
   /** The number of local instances with a live lease. */

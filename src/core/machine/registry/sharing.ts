@@ -4,13 +4,13 @@
  */
 import type { Key, LeaseId } from '../../../base/ids.js';
 import { parseObject } from '../../../base/json/json-object.js';
-import { since } from '../../../base/levels.js';
 import { type InstanceFields, instanceBytes, type Sharer } from '../../model/instance.js';
 import { defaultStatus } from '../../model/instance-status.js';
 import { REGISTRY_ROOT } from '../../model/registry-keys.js';
 import { MAX_SHARERS } from '../bounds.js';
 import type { Lease } from '../leases/leases.js';
 import type { Parts } from '../parts.js';
+import { replaySince } from '../replay-levels.js';
 import { withReportedStatus } from './instance-status-json.js';
 
 interface Shared {
@@ -96,7 +96,7 @@ function isAlive({ leases }: Parts, { lease, deadline }: Sharer): boolean {
 }
 
 function sharedAt({ keys, leases, level }: Parts, key: Key): Shared | undefined {
-  const entry = level >= since.sharedInstances ? keys.index.get(key) : undefined;
+  const entry = level >= replaySince.sharedInstances ? keys.index.get(key) : undefined;
   const lease = entry?.live ? leases.getClientLease(entry.lease) : undefined;
   const instance = entry && lease && parseObject(keys.newest(entry).value);
   if (!lease || instance?.shared !== true) return undefined;

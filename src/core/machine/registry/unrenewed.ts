@@ -8,7 +8,6 @@
 import { groupBy } from '../../../base/collections/group-by.js';
 import type { Key } from '../../../base/ids.js';
 import { isObject, type JsonObject, parseObject } from '../../../base/json/json-object.js';
-import { since } from '../../../base/levels.js';
 import { prefixEnd } from '../../../base/ranges.js';
 import { agentKey, nodeKey } from '../../model/agent-record.js';
 import { REGISTRY_ROOT, SELF_PRESERVATION_ROOT, serviceOf } from '../../model/registry-keys.js';
@@ -17,6 +16,7 @@ import type { KeyEntry } from '../kv/key-index.js';
 import { eachKey } from '../kv/range.js';
 import type { Lease } from '../leases/leases.js';
 import type { Parts } from '../parts.js';
+import { replaySince } from '../replay-levels.js';
 import { conditionOfJson, regionOfJson } from './instance-json.js';
 import type { ServiceState } from './services.js';
 
@@ -35,7 +35,7 @@ export interface OnLostHost {
 export function explainsMissedRenewals({ level, clock }: Parts, { partitioned, overload }: Batch): boolean {
   if (partitioned === true || overload?.waitingSince !== undefined) return true;
   // The leader repeats an overload notice for longer, to extend leases with long TTLs.
-  return overload !== undefined && (level < since.stormRecovery || clock < overload.lastAt + graceMs);
+  return overload !== undefined && (level < replaySince.stormRecovery || clock < overload.lastAt + graceMs);
 }
 
 /** Returns true if a client's lease was last renewed before the cluster resumed. */
@@ -53,7 +53,7 @@ export function hasRenewedInstance(parts: Parts, service: string): boolean {
     const instance = parseObject(value) ?? {};
     if (conditionOfJson(instance) !== 'serving' || regionOfJson(instance) !== undefined) return false;
     if (lease) return true;
-    const hasRenewed = level >= since.unrenewedHosts ? hasAgentRenewed(parts, instance) : undefined;
+    const hasRenewed = level >= replaySince.unrenewedHosts ? hasAgentRenewed(parts, instance) : undefined;
     return hasRenewed ?? createRevision > (resumption.last?.revision ?? 0);
   });
 }

@@ -1,8 +1,7 @@
 /** Records the results of canary analysis, keeps its timers, and moves the release. */
 import { NO_LEASE } from '../../../base/ids.js';
-import { since } from '../../../base/levels.js';
 import { groupSample, type Sample, withSample } from '../../model/analysis-history.js';
-import { message, nested, storedAt } from '../../model/messages/message.js';
+import { message, nested } from '../../model/messages/message.js';
 import { type Action, type AnalysisResult, analysisResultKey, type Decision } from '../../model/releases/analysis.js';
 import { type Evidence, evaluate, isRejected, keepBaseline } from '../../model/releases/legacy-analysis.js';
 import {
@@ -14,8 +13,10 @@ import {
 } from '../../model/releases/release.js';
 import type { NextStep } from '../../model/releases/rollout.js';
 import { MAX_ANALYSIS_GAP_MS, MAX_BAD_RESULTS, MAX_INCONCLUSIVE_MS } from '../bounds.js';
+import { storedAt } from '../failure.js';
 import { freezeError } from '../gate.js';
 import type { Parts } from '../parts.js';
+import { replaySince } from '../replay-levels.js';
 import * as moves from './moves.js';
 
 /** The canaries that the leader has selected in a round. */
@@ -56,7 +57,7 @@ export function applyEvidence(
   const last = parts.releases.analysisResultOf(release);
   const baseline =
     release.pinned && evidence.baseline && keepBaseline(last?.baseline, evidence.baseline, currentStep(release));
-  const signals = parts.level >= since.releaseEvidence ? evidence.signals : undefined;
+  const signals = parts.level >= replaySince.releaseEvidence ? evidence.signals : undefined;
   const finding = evaluate({ ...evidence, baseline, signals }, analysis);
   const { chosen, rest, leastMs } = evidence;
   const found = { ...finding, chosen, rest, baseline, canaries: signals?.canaries };
@@ -156,7 +157,7 @@ function sampleOf(
   release: Release,
   { chosen, rest, values, requests }: Pick<Decision, 'chosen' | 'rest' | 'values' | 'requests'>,
 ): Sample {
-  if (level < since.outcomeHistory) return [wallMs, groupSample(chosen), groupSample(rest), values];
+  if (level < replaySince.outcomeHistory) return [wallMs, groupSample(chosen), groupSample(rest), values];
   const phase = [currentStep(release), isSuspended(release)] as const;
   return [wallMs, groupSample(chosen, requests?.chosen), groupSample(rest, requests?.rest), values, phase];
 }

@@ -1,5 +1,5 @@
 /** State transitions of an open release. Each one writes in the open revision. */
-import { since } from '../../../base/levels.js';
+
 import {
   type CanarySelection,
   currentLimit,
@@ -14,6 +14,7 @@ import type { NextStep } from '../../model/releases/rollout.js';
 import { configVersion } from '../config/config-view.js';
 import { promoteVersion } from '../config/publishing.js';
 import type { Parts } from '../parts.js';
+import { replaySince } from '../replay-levels.js';
 
 export type TransitionCause = Pick<Release, 'movedBy' | 'movedByUser' | 'byGuard' | 'why'>;
 
@@ -31,7 +32,7 @@ export function advance(parts: Parts, release: Release, next: NextStep, cause: T
 
 /** Returns true if the release was suspended only because the analysis had paused it. Advancing it ends that. */
 export function isSuspendedByAnalysis({ level }: Parts, { state, byGuard, movedAt, undo }: Release): boolean {
-  return level >= since.requestOutcomes && state === 'WAITING' && byGuard && undo?.suspendedAt === movedAt;
+  return level >= replaySince.requestOutcomes && state === 'WAITING' && byGuard && undo?.suspendedAt === movedAt;
 }
 
 /** Changes the canaries of the current step. */
@@ -40,7 +41,7 @@ export function refill(parts: Parts, release: Release, selection: CanarySelectio
 }
 
 export function isRefill({ level }: Parts, release: Release, { limit, pins }: CanarySelection): boolean {
-  const isRemoval = level >= since.canaryRules && (pins?.removed.length || pins?.vacated?.length);
+  const isRemoval = level >= replaySince.canaryRules && (pins?.removed.length || pins?.vacated?.length);
   return limit > currentLimit(release) || Boolean(release.pinned && (pins?.added.length || isRemoval));
 }
 

@@ -1,7 +1,6 @@
 /** Starts a canary release. Shared by all commands that create one. */
 
 import { present } from '../../../base/assert.js';
-import { since } from '../../../base/levels.js';
 import { limits } from '../../../base/limits.js';
 import type { Authorship } from '../../model/authorship.js';
 import { message } from '../../model/messages/message.js';
@@ -14,12 +13,13 @@ import { addVersion } from '../config/publishing.js';
 import { failure, levelTooLow } from '../failure.js';
 import type { Parts } from '../parts.js';
 import { abortReplaced, replacedBy } from '../releases/conflicts.js';
+import { replaySince } from '../replay-levels.js';
 import type { ErrorResult } from '../types.js';
 
 /** The checks that a release needs in addition to checkPublication. */
 export function checkRelease(parts: Parts, publication: Publication): ErrorResult | undefined {
   const { releases, level } = parts;
-  if (level < since.releases) return levelTooLow('releases need all members to know them');
+  if (level < replaySince.releases) return levelTooLow('releases need all members to know them');
   const [first, ...others] = publication.changes;
   if (!first) return failure('INVALID_FIELD', message('emptyRelease'), { field: 'changes' });
   const { namespace } = first;
@@ -61,7 +61,7 @@ export function beginRelease(
   abortReplaced(parts, publication, label);
   const id = parts.keys.revision + 1;
   const versions = publication.changes.map((change) => addReleased(parts, change, label, id));
-  const pinned = parts.level >= since.canaryAccuracy;
+  const pinned = parts.level >= replaySince.canaryAccuracy;
   parts.releases.write({
     namespace: present(publication.changes[0], 'a release must contain at least one change').namespace,
     id,

@@ -3,7 +3,6 @@
 import { decodeJson } from '../../../base/bytes.js';
 import { RecentMap } from '../../../base/collections/recent-map.js';
 import { type Key, NO_LEASE, type Revision, revision as revisionOf } from '../../../base/ids.js';
-import { since } from '../../../base/levels.js';
 import { prefixRange } from '../../../base/ranges.js';
 import { type ConfigVersion, historyKey, parseHistoryKey, parseHistoryRecord } from '../../model/config-keys.js';
 import type { KeyVersion } from '../../model/key-version.js';
@@ -21,6 +20,7 @@ import {
 import type { DocumentVersions } from '../config/document-versions.js';
 import type { KeyEntry } from '../kv/key-index.js';
 import type { KeySpace } from '../kv/key-space.js';
+import { replaySince } from '../replay-levels.js';
 
 /** The state of a document whose newest version is not its stable version. */
 export interface CanaryState {
@@ -180,7 +180,7 @@ export class ReleaseTable {
   write(release: Release): void {
     const version = this.keys.put(releaseKey(release.namespace, release.id), releaseRecord(release), NO_LEASE);
     // Lower levels keep the object itself, in which an undefined field reserves its place in later records.
-    if (this.level() >= since.derivedFromStored) this.load(version);
+    if (this.level() >= replaySince.derivedFromStored) this.load(version);
     else this.track(release);
   }
 

@@ -3,12 +3,12 @@
  * PASSING. A SUSPECT one is not, or self-preservation would hide the worst outages. Only local instances count.
  */
 import { FairMap } from '../../../base/collections/fair-map.js';
-import { since } from '../../../base/levels.js';
 import type { WebhookEvent } from '../../model/webhook-event.js';
 import { RecordMap } from '../auth/record-map.js';
 import type { Journal } from '../kv/journal.js';
 import type { Parts } from '../parts.js';
 import { isEvacuation, type ServiceTransition } from '../registry/instance-states.js';
+import { replaySince } from '../replay-levels.js';
 
 /** Stored as JSON. It distinguishes a recovery from the first instance of a new service. */
 export interface Outage {
@@ -65,7 +65,7 @@ export class ServiceOutages {
     for (const { name } of this.outages.all().sort((a, b) => a.revision - b.revision))
       kept.set(name, undefined, name.slice(0, name.indexOf('/')), 1);
     for (let left = Math.ceil(bounds.webhookOutages / 10); left > 0; left--) {
-      const victim = level >= since.fairEviction ? kept.oldestOfLargest : kept.oldest;
+      const victim = level >= replaySince.fairEviction ? kept.oldestOfLargest : kept.oldest;
       if (!victim) return;
       kept.delete(victim.key);
       this.outages.delete(victim.key);

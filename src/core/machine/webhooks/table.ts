@@ -3,7 +3,6 @@
  * not compacted, and cannot be read as raw keys.
  */
 import { present } from '../../../base/assert.js';
-import { since } from '../../../base/levels.js';
 import { matchesEvent, WEBHOOK_RECORDS, type Webhook } from '../../model/webhook.js';
 import { type AlarmData, alarmName, type TokenData, type WebhookEvent } from '../../model/webhook-event.js';
 import { RecordMap } from '../auth/record-map.js';
@@ -11,6 +10,7 @@ import type { Bounds } from '../bounds.js';
 import type { Journal } from '../kv/journal.js';
 import type { Parts } from '../parts.js';
 import type { ServiceTransition } from '../registry/instance-states.js';
+import { replaySince } from '../replay-levels.js';
 import type { KeyChange } from '../types.js';
 import { type BacklogView, WebhookBacklogs } from './backlogs.js';
 import { configEvents } from './config-events.js';
@@ -141,7 +141,7 @@ export class WebhookTable {
     const namespace = 'namespace' in event.data ? event.data.namespace : undefined;
     const to = this.all.filter((webhook) => matchesEvent(webhook, event.type, namespace)).map(({ id }) => id);
     if (to.length === 0) return;
-    const isFair = this.parts().level >= since.fairEviction;
+    const isFair = this.parts().level >= replaySince.fairEviction;
     this.backlogs.append({ ...event, sequence: this.next(), atMs: this.now(), to }, isFair);
   }
 

@@ -3,7 +3,6 @@
  * and parameters, and members format them for clients (see displayText). Below feature level 17 they are stored as
  * English text, which records from that time keep for good. A "stored message" is a string in either form.
  */
-import { since } from '../../../base/levels.js';
 import { type Catalog, catalog } from './catalog.js';
 import { legacyCatalog } from './legacy-catalog.js';
 
@@ -49,11 +48,6 @@ export function nested(stored: string): Tree {
   }
 }
 
-/** Converts a message to the form in which it is stored at a feature level. */
-export function storedAt(level: number, stored: string): string {
-  return level >= since.messageIds ? stored : legacyText(stored);
-}
-
 /** Formats a stored message in the wording that every version agrees on. */
 export function legacyText(stored: string): string {
   return format(nested(stored), legacyTemplates);
@@ -80,7 +74,7 @@ function isTree(parameter: Parameter): parameter is Tree {
   return Array.isArray(parameter);
 }
 
-/** Below feature level `separateQuotes`, a quote can be part of the text. */
+/** Below feature level 20, a quote can be part of the text. */
 function beforeQuote(text: string): string {
   return text.replace(/ \(.*/s, '');
 }

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import { clusterTime, index, type MemberId, term } from '../../../../src/base/ids.js';
-import { since } from '../../../../src/base/levels.js';
 import { limits } from '../../../../src/base/limits.js';
 import { seededRandom } from '../../../../src/base/random.js';
+import { replaySince } from '../../../../src/core/machine/replay-levels.js';
 import { compact, del, grant, keepAlive, leaseId, put, range, revoke, txn } from '../builders.js';
 import { Driver } from '../driver.js';
 
@@ -19,7 +19,7 @@ test('creates a lease with a given ID', () => {
 
 test('the shortest TTL follows grants, revocations, expiries and the timeouts of sessions', () => {
   const driver = new Driver();
-  driver.level = since.znodes;
+  driver.level = replaySince.znodes;
   const random = seededRandom(1);
   const below = (bound: number) => Math.floor(random() * bound);
   for (let step = 0; step < 400; step++) {

@@ -1,10 +1,10 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { present } from '../../../../src/base/assert.js';
 import { MEMBER, type Principal } from '../../../../src/base/ids.js';
-import { since } from '../../../../src/base/levels.js';
 import type { QuotaLimits, QuotaScope } from '../../../../src/base/quotas/quotas.js';
 import type { Command } from '../../../../src/core/machine/commands/all.js';
 import type { AuthChange } from '../../../../src/core/machine/commands/change-auth.js';
+import { replaySince } from '../../../../src/core/machine/replay-levels.js';
 import type { Result } from '../../../../src/core/machine/types.js';
 import { parseGrant } from '../../../../src/core/model/grant-text.js';
 import { ZnodeCode, type ZnodeOperation } from '../../../../src/core/model/znode.js';
@@ -301,7 +301,7 @@ describe('users', () => {
 });
 
 it('stores nothing new below its feature level', () => {
-  driver.level = since.quotas - 1;
+  driver.level = replaySince.quotas - 1;
   accepted(grant('1', 5_000), user('ann'));
   expect(driver.storage.leases.get(leaseId('1'))).not.toHaveProperty('creator');
   expect(as(MEMBER, quota('anonymous', '', { leases: 1 }))).toMatchObject({ reason: 'LEVEL_NOT_KNOWN' });

@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
-import { since } from '../../../../src/base/levels.js';
+import { replaySince } from '../../../../src/core/machine/replay-levels.js';
 import { range, register, setHealth, setStatus, text } from '../builders.js';
 import { Driver } from '../driver.js';
 
 const checks = [{ tcp: {} }];
 
-function registry(level: number = since.instanceConditions) {
+function registry(level: number = replaySince.instanceConditions) {
   const driver = new Driver(0);
   driver.level = level;
   const add = (id: string, more = {}, ttlMs = 5_000) =>

@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest';
-import { since } from '../../../../src/base/levels.js';
 import { seededRandom } from '../../../../src/base/random.js';
+import { replaySince } from '../../../../src/core/machine/replay-levels.js';
 import { leaseId, putService, register, setHealth, setStatus } from '../builders.js';
 import { Driver } from '../driver.js';
 
 const operator = { operatorName: 'ann' };
 
-function service(settings: object, ports: readonly number[], level: number = since.minUsable) {
+function service(settings: object, ports: readonly number[], level: number = replaySince.minUsable) {
   const driver = new Driver(0);
   driver.level = level;
   driver.ok(putService(settings), 'putService');
@@ -36,7 +36,7 @@ test('settings from an older client keep the minimum, and 0 removes it', () => {
 });
 
 test('below its feature level, the minimum has no effect', () => {
-  const { driver } = service({ minUsable: 1 }, [1], since.minUsable - 1);
+  const { driver } = service({ minUsable: 1 }, [1], replaySince.minUsable - 1);
   expect(driver.run(setStatus('i0', 'DOWN', operator)).kind).toBe('setStatus');
 });
 

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { since } from '../../../../src/base/levels.js';
+import { replaySince } from '../../../../src/core/machine/replay-levels.js';
 import {
   instanceKey,
   namespacePrefix,
@@ -177,7 +177,7 @@ test('builds and parses instance keys', () => {
 describe('instance takeover', () => {
   function succeeding(): Driver {
     const driver = new Driver(0);
-    driver.level = since.instanceTakeover;
+    driver.level = replaySince.instanceTakeover;
     return driver;
   }
   const holder = (driver: Driver) => driver.machine.leaseOf(key(I1));

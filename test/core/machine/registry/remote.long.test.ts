@@ -2,10 +2,10 @@
 import { describe, expect, it } from 'vitest';
 import { present } from '../../../../src/base/assert.js';
 import { MEMBER } from '../../../../src/base/ids.js';
-import { since } from '../../../../src/base/levels.js';
 import { seededRandom } from '../../../../src/base/random.js';
 import type { Command } from '../../../../src/core/machine/commands/all.js';
 import { currentVersion } from '../../../../src/core/machine/kv/range-query.js';
+import { replaySince } from '../../../../src/core/machine/replay-levels.js';
 import type { EvacuationStep } from '../../../../src/core/model/evacuation.js';
 import { instanceKey } from '../../../../src/core/model/registry-keys.js';
 import type { QueuedEvent } from '../../../../src/core/model/webhook-event.js';
@@ -18,7 +18,7 @@ const day = 86_400_000;
 const origin = { kind: 'region', name: 'eu' };
 
 class Region extends Driver {
-  constructor(level: number = since.regions) {
+  constructor(level: number = replaySince.regions) {
     super();
     this.level = level;
     this.ok(createWebhook('all'), 'ok');
@@ -118,13 +118,13 @@ describe('self-preservation', () => {
   });
 
   it('treats a remote instance like any other before its feature level', () => {
-    const region = new Region(since.regions - 1);
+    const region = new Region(replaySince.regions - 1);
     region.remote('x');
     region.local('abc');
     region.advance(6_000);
     expect(region.service).toMatchObject({ listed: 4, suspects: 3 });
     expect(region.events()).toEqual([]);
-    region.level = since.regions;
+    region.level = replaySince.regions;
     region.run(deregister('eu.x'));
     expect(region.events()).toMatchObject([{ type: 'service.failback' }]);
   });
@@ -212,7 +212,7 @@ it.each([1, 2, 3, 4, 5])('agrees with a model (seed %i)', (seed) => {
 
 describe('expired copies', () => {
   function withExpired(prepare: (region: Region) => void = () => {}): Region {
-    const region = new Region(since.heldCopies);
+    const region = new Region(replaySince.heldCopies);
     region.remote('xy', {}, 5_000);
     prepare(region);
     region.advance(6_000);
@@ -259,7 +259,7 @@ describe('expired copies', () => {
 
 describe('an evacuation', () => {
   it('keeps the statuses that others have set, and is no outage', () => {
-    const region = new Region(since.evacuations);
+    const region = new Region(replaySince.evacuations);
     const byAnn = (id: string, status: string) => setStatus(id, status, { operatorName: 'ann' });
     const statuses = () => [...'abcde'].map((id) => region.stored(id)?.status);
     region.local('abcde', day);
@@ -274,7 +274,7 @@ describe('an evacuation', () => {
   });
 
   it('gives way to the healthy local instances once the copies expire, and resumes with new ones', () => {
-    const region = new Region(since.evacuationFallback);
+    const region = new Region(replaySince.evacuationFallback);
     const statuses = () => [...'abc', 'eu.x'].map((id) => region.stored(id)?.status);
     region.local('abc', day);
     region.remote('x', {}, 5_000);
@@ -292,20 +292,20 @@ describe('an evacuation', () => {
   });
 
   it('gives way as soon as the feature level allows it, also on a restarted member', () => {
-    const region = new Region(since.evacuations);
+    const region = new Region(replaySince.evacuations);
     region.local('a', day);
     region.remote('x', {}, 5_000);
     region.evacuate();
     region.advance(6_000);
     expect(region.stored('a')?.status).toBe('DRAINING');
-    const batch = { ...batchFor(region.machine, []), level: since.evacuationFallback };
+    const batch = { ...batchFor(region.machine, []), level: replaySince.evacuationFallback };
     const { writes } = region.rebuilt().apply(batch, () => false);
     expect(region.apply(batch).writes).toEqual(writes);
     expect(region.stored('a')?.status).toBe('UP');
   });
 
   it('withdraws a large service in several revisions, and a new instance in its first', () => {
-    const region = new Region(since.evacuations);
+    const region = new Region(replaySince.evacuations);
     const ids = Array.from({ length: 2_500 }, (_, n) => `i${n}`);
     region.all(...ids.map((id) => register(id, {}, '', day)));
     region.remote('x');
@@ -318,7 +318,7 @@ describe('an evacuation', () => {
   });
 
   it('starts only the request that was checked, and forgets an abandoned one', () => {
-    const region = new Region(since.evacuations);
+    const region = new Region(replaySince.evacuations);
     region.run(region.step('request'));
     region.all(region.step('request'), region.step('start'));
     expect([...region.machine.evacuations.values()]).toMatchObject([{ started: false }]);
@@ -327,7 +327,7 @@ describe('an evacuation', () => {
   });
 
   const runs = [1, 2, 3].flatMap((seed) =>
-    [since.evacuations, since.evacuationFallback].map((level) => ({ seed, level })),
+    [replaySince.evacuations, replaySince.evacuationFallback].map((level) => ({ seed, level })),
   );
   it.each(runs)('applies exactly while a copy serves (seed $seed, level $level)', ({ seed, level }) => {
     const random = seededRandom(seed);
@@ -345,7 +345,7 @@ describe('an evacuation', () => {
       const all = ids.flatMap((id) => region.stored(id) ?? []);
       const hasCopy = all.some(
         (each) =>
-          each.origin && each.status === 'UP' && (each.health !== 'SUSPECT' || level < since.evacuationFallback),
+          each.origin && each.status === 'UP' && (each.health !== 'SUSPECT' || level < replaySince.evacuationFallback),
       );
       const wanted = hasCopy && region.machine.evacuations.get('prod/w*')?.started ? 'DRAINING' : 'UP';
       expect(all.filter((each) => !each.origin && each.status !== wanted)).toEqual([]);

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { since } from '../../../../src/base/levels.js';
 import { limits } from '../../../../src/base/limits.js';
+import { replaySince } from '../../../../src/core/machine/replay-levels.js';
 import {
   bytes,
   deregister,
@@ -310,7 +310,7 @@ test('preserves many instances on one lease, in revisions small enough for a wat
 
 test('many instances on one lease stay listed in every revision while they are marked in batches', () => {
   const driver = new Driver();
-  driver.level = since.deferredSelfPreservation;
+  driver.level = replaySince.deferredSelfPreservation;
   const lease = driver.ok(register('i0000', { id: 'i0000' }, ''), 'register').lease;
   const ids = Array.from({ length: 1_500 }, (_, i) => `i${String(i).padStart(4, '0')}`);
   driver.requests(ids.map((id) => ({ command: register(id, { id }, lease), requestId: '' })));
@@ -354,9 +354,9 @@ test('relists many instances across several revisions and entries, and survives 
 });
 
 test.each([
-  [since.partitionHolds, [], { a: 'SUSPECT', b: 'SUSPECT' }],
-  [since.partitionHolds, ['b'], { b: 'PASSING' }],
-  [since.partitionHolds - 1, [], {}],
+  [replaySince.partitionHolds, [], { a: 'SUSPECT', b: 'SUSPECT' }],
+  [replaySince.partitionHolds, ['b'], { b: 'PASSING' }],
+  [replaySince.partitionHolds - 1, [], {}],
 ])('during a partition at level %i, with %j alive, a small service lists %j', (level, alive, expected) => {
   const driver = new Driver();
   driver.level = level;
@@ -369,9 +369,9 @@ test.each([
 });
 
 test.each([
-  [since.exportExpiry, 'kubernetes', 0],
-  [since.exportExpiry, 'other', 3],
-  [since.exportExpiry - 1, 'kubernetes', 3],
+  [replaySince.exportExpiry, 'kubernetes', 0],
+  [replaySince.exportExpiry, 'other', 3],
+  [replaySince.exportExpiry - 1, 'kubernetes', 3],
 ])('at level %i, of three expired instances with the origin %s, %i stay listed', (level, kind, count) => {
   const driver = new Driver();
   driver.level = level;

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { since } from '../../../../src/base/levels.js';
 import { limits } from '../../../../src/base/limits.js';
+import { replaySince } from '../../../../src/core/machine/replay-levels.js';
 import { checkedTargetOf } from '../../../../src/core/model/checked-target.js';
 import { deregister, putService, range, register, revoke, setHealth, setStatus, text } from '../builders.js';
 import { Driver } from '../driver.js';
@@ -107,7 +107,7 @@ describe('a result that names what it probed', () => {
     ["its service's check", endpoint, [check]],
     ['new metadata', { ...own, metadata: { version: '2' } }, []],
   ])('applies to an instance with %s', (_, instance, serviceChecks) => {
-    expect(isRecorded(instance, serviceChecks, since.replacedChecks)).toBe(true);
+    expect(isRecorded(instance, serviceChecks, replaySince.replacedChecks)).toBe(true);
   });
 
   test.each([
@@ -117,9 +117,9 @@ describe('a result that names what it probed', () => {
     ['address', { ...own, address: '127.0.0.2' }, []],
     ['port', { ...own, port: 81 }, []],
   ])('is ignored after a new %s, from its feature level on', (_, instance, serviceChecks) => {
-    expect(isRecorded(instance, serviceChecks, since.replacedChecks)).toBe(false);
-    expect(isRecorded(instance, serviceChecks, since.replacedChecks - 1)).toBe(true);
-    expect(isRecorded(instance, serviceChecks, since.replacedChecks, false)).toBe(true);
+    expect(isRecorded(instance, serviceChecks, replaySince.replacedChecks)).toBe(false);
+    expect(isRecorded(instance, serviceChecks, replaySince.replacedChecks - 1)).toBe(true);
+    expect(isRecorded(instance, serviceChecks, replaySince.replacedChecks, false)).toBe(true);
   });
 
   test('has a hash that never changes', () => {

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { since } from '../../../../src/base/levels.js';
+import { replaySince } from '../../../../src/core/machine/replay-levels.js';
 import { deregister, keepAlive, range, register, revoke, setStatus, text } from '../builders.js';
 import { Driver } from '../driver.js';
 
@@ -8,7 +8,7 @@ const worker = { id: 'w', address: '127.0.0.1', port: 80, status: 'UP', register
 /** Registers three workers, from `a`, the oldest, to `c`. */
 function workers({ renewed = true } = {}) {
   const driver = new Driver(0);
-  driver.level = since.sharedInstances;
+  driver.level = replaySince.sharedInstances;
   const join = (more = {}) => driver.ok(register('w', { ...worker, ...more }, ''), 'register').lease;
   const [a, b, c] = [join(), join(), join()];
   driver.advance(1_000);

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { since } from '../../../../src/base/levels.js';
+import { replaySince } from '../../../../src/core/machine/replay-levels.js';
 import { deregister, keepAlive, leaseId, putService, range, register, revoke, setStatus, text } from '../builders.js';
 import { Driver } from '../driver.js';
 
@@ -10,7 +10,7 @@ const operator = { operatorName: 'ann' };
 
 function overrideDriver(): Driver {
   const driver = new Driver(0);
-  driver.level = since.statusOverrides;
+  driver.level = replaySince.statusOverrides;
   return driver;
 }
 

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { clusterTime } from '../../../../src/base/ids.js';
-import { since } from '../../../../src/base/levels.js';
 import { LEASE_EXTENSION } from '../../../../src/core/machine/bounds.js';
+import { replaySince } from '../../../../src/core/machine/replay-levels.js';
 import { instanceKey } from '../../../../src/core/model/registry-keys.js';
 import { endOf } from '../../../../src/server/registry/instance-history.js';
 import { keepAlive, range, register, text } from '../builders.js';
@@ -12,7 +12,7 @@ const allHeld = old.map((id) => `${id} SUSPECT`);
 const keyOf = (id: string) => instanceKey('prod', 'web', id);
 
 /** Registers four instances that never renew their leases of 5 s. */
-function start(level: number = since.resumption) {
+function start(level: number = replaySince.resumption) {
   const driver = new Driver();
   driver.level = level;
   const renewing: string[] = [];
@@ -90,9 +90,9 @@ test('they are kept only as long as a partition explains their silence', () => {
 
 // The long storm outlasts the longest extension of their leases.
 test.each([
-  { stormMs: 2_000, level: since.stormRecovery, keptMs: 10_000 },
-  { stormMs: 60_000, level: since.stormRecovery, keptMs: 10_000 },
-  { stormMs: 2_000, level: since.stormRecovery - 1, keptMs: 30_000 },
+  { stormMs: 2_000, level: replaySince.stormRecovery, keptMs: 10_000 },
+  { stormMs: 60_000, level: replaySince.stormRecovery, keptMs: 10_000 },
+  { stormMs: 2_000, level: replaySince.stormRecovery - 1, keptMs: 30_000 },
 ])(
   'they are kept for $keptMs ms after a reconnect storm of $stormMs ms at level $level',
   ({ stormMs, level, keptMs }) => {
@@ -110,7 +110,7 @@ test.each([
 test.each([
   ['the outage was only an election', { outageMs: 1_500 }],
   ['they have renewed since the outage', { renews: true }],
-  ['the feature level is lower', { level: since.resumption - 1 }],
+  ['the feature level is lower', { level: replaySince.resumption - 1 }],
 ])('they are kept if %s', (_title, options) => {
   const { level, outageMs, renews } = {
     level: undefined,

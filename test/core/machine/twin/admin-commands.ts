@@ -1,7 +1,7 @@
 /** Random commands of administrators and members: authentication, quotas, webhooks and compaction. */
 import { ANONYMOUS, type MemberId, revision } from '../../../../src/base/ids.js';
-import { since } from '../../../../src/base/levels.js';
 import type { AuthChange } from '../../../../src/core/machine/commands/change-auth.js';
+import { replaySince } from '../../../../src/core/machine/replay-levels.js';
 import { parseGrant } from '../../../../src/core/model/grant-text.js';
 import { createWebhook } from '../webhook-builders.js';
 import type { Generators, Scene } from './scene.js';
@@ -114,7 +114,7 @@ export const upkeepCommands = {
     weight: 2,
     draw(s) {
       const tenant = { scope: 'namespace', name: 'prod', part: s.one('data', 'services') } as const;
-      const isForTenant = s.machine.level >= since.tenantHistory && s.chance(0.3);
+      const isForTenant = s.machine.level >= replaySince.tenantHistory && s.chance(0.3);
       const upTo = revision(Math.max(1, s.machine.revision - s.one(0, 0, 1, 5)));
       return { kind: 'compact', revision: upTo, ...(isForTenant && { tenant }) };
     },

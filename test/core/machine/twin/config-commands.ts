@@ -1,5 +1,5 @@
 /** Random commands for documents, releases, proposals and the rules of namespaces. */
-import { since } from '../../../../src/base/levels.js';
+import { replaySince } from '../../../../src/core/machine/replay-levels.js';
 import type { DocumentName } from '../../../../src/core/model/config-keys.js';
 import { quoting, verbatim } from '../../../../src/core/model/messages/message.js';
 import type { ConfigChange, Publication, VersionLabel } from '../../../../src/core/model/publication.js';
@@ -26,7 +26,7 @@ function contentOf(text: string) {
 /** Keeps the document's content type, as a put that states none does. */
 function keepingType({ machine }: Scene, change: ConfigChange): ConfigChange {
   const { namespace, key, content } = change;
-  if (content === 'delete' || machine.level < since.stickyContentType) return change;
+  if (content === 'delete' || machine.level < replaySince.stickyContentType) return change;
   const contentType = machine.config(namespace, key)?.contentType ?? content.contentType;
   return { ...change, content: { ...content, contentType }, defaultType: content.contentType };
 }
@@ -39,7 +39,8 @@ function changeOf(s: Scene, name: DocumentName): ConfigChange {
   const { documents, secrets, level } = s.machine;
   const change = (content: ConfigChange['content']) => ({ ...name, content, ifVersion: s.maybe(0.03, 1) });
   const text = s.one('1', '2', '3');
-  const layerVersion = name.key === 'b' && level >= since.layers ? documents.currentVersion(name.namespace, 'a') : 0;
+  const layerVersion =
+    name.key === 'b' && level >= replaySince.layers ? documents.currentVersion(name.namespace, 'a') : 0;
   if (s.chance(0.2)) return change('delete');
   if (layerVersion > 0 && s.chance(0.3)) return change(layeredOn({ ...name, key: 'a' }, layerVersion, text));
   if (!secrets.areUsedIn(name.namespace) || s.chance(0.7))
@@ -153,7 +154,7 @@ export const configCommands = {
       const round = (release && releases.analysisResultOf(release)?.round) ?? 0;
       const selections = { limit: s.maybe(0.2, 150), pins: pinsOf(s), nextLimit: s.maybe(0.7, 300) };
       const command = { kind: 'releaseJudge', namespace, id, movedAt, round, ...selections } as const;
-      if (level < since.canaryRules || s.chance(0.15))
+      if (level < replaySince.canaryRules || s.chance(0.15))
         return { ...command, evidence: evidence({ refused: s.one(0, 1) }) };
       const kind = s.one('rollback', 'suspend', 'suspend', 'resume', 'withdraw', 'retry');
       const action = s.maybe(0.7, { kind, ranks: [s.below(2)] });

@@ -1,6 +1,6 @@
 /** Random commands for raw keys, leases and znodes. */
 import { NO_LEASE } from '../../../../src/base/ids.js';
-import { since } from '../../../../src/base/levels.js';
+import { replaySince } from '../../../../src/core/machine/replay-levels.js';
 import type { TxnCommand } from '../../../../src/core/machine/types.js';
 import { DISCOVERY_KEY } from '../../../../src/core/machine/znodes/discovery/paths.js';
 import { instanceKey } from '../../../../src/core/model/registry-keys.js';
@@ -74,8 +74,8 @@ export const keyCommands = {
     weight: 4,
     draw(s) {
       const { level } = s.machine;
-      if (level >= since.zookeeperDiscovery && s.chance(0.4)) return basePathsTxn(s);
-      return level >= since.registryTxn && s.chance(0.3) ? adapterTxn(s) : s.txn(s.machine.revision);
+      if (level >= replaySince.zookeeperDiscovery && s.chance(0.4)) return basePathsTxn(s);
+      return level >= replaySince.registryTxn && s.chance(0.3) ? adapterTxn(s) : s.txn(s.machine.revision);
     },
   },
   bulk: { weight: 2, draw: (s) => s.bulk() },

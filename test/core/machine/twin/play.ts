@@ -1,5 +1,5 @@
 /** Applies one seed's log to the twins, and records what it has covered. */
-import { KNOWN_LEVEL, since } from '../../../../src/base/levels.js';
+import { FIRST_LEVEL, KNOWN_LEVEL } from '../../../../src/base/levels.js';
 import type { Batch } from '../../../../src/core/machine/batch.js';
 import type { StateMachine } from '../../../../src/core/machine/state-machine.js';
 import type { ApplyResult, Result } from '../../../../src/core/machine/types.js';
@@ -66,7 +66,7 @@ function isSuccess(result: Result | undefined): boolean {
 /** Two seeds in three start at the highest level. Half of the others start at one of the five before it. */
 function firstLevelOf(seed: number): number {
   if (seed % 3 !== 0) return KNOWN_LEVEL;
-  return KNOWN_LEVEL - 1 - (Math.floor(seed / 6) % (seed % 2 === 0 ? 5 : KNOWN_LEVEL - since.first));
+  return KNOWN_LEVEL - 1 - (Math.floor(seed / 6) % (seed % 2 === 0 ? 5 : KNOWN_LEVEL - FIRST_LEVEL));
 }
 
 /** @throws if a restart changes anything, or an invariant is broken */

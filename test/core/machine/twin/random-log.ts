@@ -8,11 +8,12 @@ import {
   type Principal,
   term,
 } from '../../../../src/base/ids.js';
-import { KNOWN_LEVEL, since } from '../../../../src/base/levels.js';
+import { KNOWN_LEVEL } from '../../../../src/base/levels.js';
 import { seededRandom } from '../../../../src/base/random.js';
 import type { Batch, CommandRequest, CommandRun } from '../../../../src/core/machine/batch.js';
 import { type Bounds, boundsAt } from '../../../../src/core/machine/bounds.js';
 import { type Command, levelOfCommand } from '../../../../src/core/machine/commands/all.js';
+import { replaySince } from '../../../../src/core/machine/replay-levels.js';
 import type { StateMachine } from '../../../../src/core/machine/state-machine.js';
 import { WALL } from '../driver.js';
 import { authCommands, upkeepCommands } from './admin-commands.js';
@@ -75,7 +76,7 @@ export class RandomLog {
 
   /** Returns the ID of a restore that should precede the next entry, if any. */
   drawRestore(machine: StateMachine): number | undefined {
-    return this.scene.maybe(machine.level >= since.restoreInPlace ? 0.004 : 0, machine.appliedIndex);
+    return this.scene.maybe(machine.level >= replaySince.restoreInPlace ? 0.004 : 0, machine.appliedIndex);
   }
 
   next(machine: StateMachine): Batch {
@@ -123,11 +124,11 @@ export class RandomLog {
   private request(): CommandRequest[] {
     const s = this.scene;
     const { level } = s.machine;
-    const command = (level >= since.users ? this.setUp.shift() : undefined) ?? s.pick(this.drawn).draw(s);
+    const command = (level >= replaySince.users ? this.setUp.shift() : undefined) ?? s.pick(this.drawn).draw(s);
     if ((levelOfCommand(command) ?? 0) > level) return [];
     const principal = this.principalOf(command);
     if (command.kind === 'bulk' || command.kind === 'znodeWrite') return [{ command, requestId: '', principal }];
-    const context = s.maybe(level >= since.fullTimeline ? 0.2 : 0, { group: s.one('g', 'h'), commit: 'abc' });
+    const context = s.maybe(level >= replaySince.fullTimeline ? 0.2 : 0, { group: s.one('g', 'h'), commit: 'abc' });
     const requestId = s.chance(0.4) ? `r${s.below(40)}` : '';
     return [{ command: { ...command, context }, requestId, principal, fingerprint: s.one(undefined, 1, 2) }];
   }
@@ -135,7 +136,7 @@ export class RandomLog {
   private principalOf(command: Command): Principal {
     const s = this.scene;
     const { auth, level } = s.machine;
-    if (level < since.users) return ANONYMOUS;
+    if (level < replaySince.users) return ANONYMOUS;
     const isDue = command.kind === 'proposalMove' && command.move === 'due';
     if (isDue || ['releaseJudge', 'webhookReport', 'auditHeads'].includes(command.kind)) return MEMBER;
     const anyone = s.among([...auth.users.all(), ...auth.tokens.all(), { id: MEMBER }, { id: ANONYMOUS }]);

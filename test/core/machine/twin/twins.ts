@@ -3,9 +3,9 @@
  * have the same memory, write the same bytes, and produce the same results and events.
  */
 import { assert, present } from '../../../../src/base/assert.js';
-import { since } from '../../../../src/base/levels.js';
 import type { Batch } from '../../../../src/core/machine/batch.js';
 import type { Bounds } from '../../../../src/core/machine/bounds.js';
+import { replaySince } from '../../../../src/core/machine/replay-levels.js';
 import { StateMachine } from '../../../../src/core/machine/state-machine.js';
 import type { ApplyResult } from '../../../../src/core/machine/types.js';
 import { ERA_RECORD, restoredEra } from '../../../../src/core/model/era.js';
@@ -31,7 +31,8 @@ export class Twins {
     copyKnownDivergences(running, twin);
     assertNone('memory', findDifference(running, twin, ofMemory));
     // This entry must end the known divergences by itself.
-    if (running.level < since.derivedFromStored && (batch.level ?? 0) >= since.derivedFromStored) twin = this.load(0);
+    if (running.level < replaySince.derivedFromStored && (batch.level ?? 0) >= replaySince.derivedFromStored)
+      twin = this.load(0);
 
     const applied = running.apply(throughCodec(batch), () => true);
     // A member without callers skips the details of results, which must not change anything else.

@@ -1,15 +1,9 @@
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
-import { since } from '../../../../src/base/levels.js';
+import { storedAt } from '../../../../src/core/machine/failure.js';
+import { replaySince } from '../../../../src/core/machine/replay-levels.js';
 import { displayText } from '../../../../src/core/model/messages/display.js';
-import {
-  message,
-  nested,
-  quoting,
-  storedAt,
-  verbatim,
-  withoutQuote,
-} from '../../../../src/core/model/messages/message.js';
+import { message, nested, quoting, verbatim, withoutQuote } from '../../../../src/core/model/messages/message.js';
 
 /** Each line has a message, a tab, and the text that versions up to feature level 16 store for it. Never edit it. */
 const frozen = readFileSync(new URL('legacy-wording.tsv', import.meta.url), 'utf8')
@@ -18,8 +12,8 @@ const frozen = readFileSync(new URL('legacy-wording.tsv', import.meta.url), 'utf
   .map((line) => line.split('\t') as [string, string]);
 
 it('stores the wording of earlier versions below feature level 17, and the ID from then on', () => {
-  expect(frozen.map(([stored]) => [stored, storedAt(since.messageIds - 1, stored)])).toEqual(frozen);
-  for (const [stored] of frozen) expect(storedAt(since.messageIds, stored)).toBe(stored);
+  expect(frozen.map(([stored]) => [stored, storedAt(replaySince.messageIds - 1, stored)])).toEqual(frozen);
+  for (const [stored] of frozen) expect(storedAt(replaySince.messageIds, stored)).toBe(stored);
 });
 
 it('never changes user text, whatever it looks like', () => {

@@ -2,10 +2,10 @@
 
 import type { Key } from '../../../../base/ids.js';
 import { isObject, type JsonObject } from '../../../../base/json/json-object.js';
-import { since } from '../../../../base/levels.js';
 import { withoutBrackets } from '../../../../base/settings/address.js';
 import type { BasePath, PayloadFormat } from '../../../../base/settings/base-paths.js';
 import { sha256 } from '../../../model/digest.js';
+import { replaySince } from '../../replay-levels.js';
 import { serviceAndIdOf } from './paths.js';
 
 /** Spring builds a java.net.URI from each address, and one that is invalid would fail the whole list. */
@@ -20,7 +20,9 @@ const payloadClasses: Readonly<Record<PayloadFormat, string | undefined>> = {
 
 export function hasUriHost({ address }: JsonObject, level: number): boolean {
   if (typeof address !== 'string') return false;
-  return uriHost.test(level >= since.bracketedAddresses && address.includes(':') ? withoutBrackets(address) : address);
+  return uriHost.test(
+    level >= replaySince.bracketedAddresses && address.includes(':') ? withoutBrackets(address) : address,
+  );
 }
 
 /** Dubbo's consumers ignore an instance without a metadata revision, so only one that has it needs their class. */

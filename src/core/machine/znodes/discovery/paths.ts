@@ -64,7 +64,7 @@ export function derivedPath(base: BasePath, service: string, id: string, instanc
 }
 
 function originalServiceName({ agent, nacos, zookeeper, protocolFields: copied }: JsonObject): unknown {
-  // Registrations have this field only from feature level `since.protocolFields` on.
+  // Registrations have this field only from feature level `replaySince.protocolFields` on.
   if (isObject(copied)) return copied.protocol === 'eureka' ? undefined : copied.serviceName;
   if (isObject(agent)) return agent.name;
   if (isObject(nacos)) return nacos.service;

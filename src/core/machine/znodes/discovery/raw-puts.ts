@@ -1,8 +1,8 @@
 import type { Key } from '../../../../base/ids.js';
-import { since } from '../../../../base/levels.js';
 import { message } from '../../../model/messages/message.js';
 import { failure } from '../../failure.js';
 import type { Parts } from '../../parts.js';
+import { replaySince } from '../../replay-levels.js';
 import type { ErrorResult } from '../../types.js';
 import { instanceZnodeOf } from './paths.js';
 
@@ -12,7 +12,9 @@ export function checkRawPut(
   key: Key,
 ): ErrorResult | undefined {
   const znode =
-    discovery.paths.length > 0 && level >= since.protectedZnodes ? instanceZnodeOf(discovery.paths, key) : undefined;
+    discovery.paths.length > 0 && level >= replaySince.protectedZnodes
+      ? instanceZnodeOf(discovery.paths, key)
+      : undefined;
   if (!znode) return undefined;
   const service = `${znode.namespace}/${znode.service}`;
   const link = znodes.records.get(znode.path)?.link;
