@@ -2,6 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { present } from '../../src/base/assert.js';
 import { QuorateError } from '../../src/base/errors.js';
+import { MIN_LEVEL } from '../../src/base/levels.js';
 import { Observer } from '../../src/cli/rolling/observer.js';
 import { inRestartOrder, RollingRestart } from '../../src/cli/rolling/restart.js';
 import { checkLines, lineFor, runLine } from '../../src/cli/rolling/restart-program.js';
@@ -27,7 +28,7 @@ class SimulatedCluster {
     if (response === 'away') throw new QuorateError('UNREACHABLE', 'away');
     const { leaderId } = this;
     const role = memberId === leaderId ? 'LEADER' : 'FOLLOWER';
-    return { ...blank, memberId, name, role, leaderId, commitIndex: 9, appliedIndex: 9, ...response };
+    return { ...blank, memberId, name, role, leaderId, level: MIN_LEVEL, commitIndex: 9, appliedIndex: 9, ...response };
   }
 
   async transferLeadership(leaderName = '') {
@@ -82,6 +83,13 @@ describe('a rolling restart', () => {
     const cluster = new SimulatedCluster();
     await expect(cluster.roll(after)).rejects.toThrow(new RegExp(`^stopped at n4: .*${reason}.* --only n4,n2,n3,n1$`));
     expect(cluster.steps).not.toContain('n2');
+  });
+
+  it('restarts no member below the minimum feature level, at which an upgraded one would serve nothing', async () => {
+    const cluster = new SimulatedCluster();
+    cluster.responses.set('n1', [{ level: MIN_LEVEL - 1 }]);
+    await expect(cluster.roll([restarted])).rejects.toThrow('run "quorate cluster upgrade"');
+    expect(cluster.steps).toEqual([]);
   });
 
   it('restarts no member while another one is down', async () => {

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { findConditions } from '../../src/base/conditions/table.js';
+import { MIN_LEVEL } from '../../src/base/levels.js';
 import { conditionLines, memberJson, statusTable } from '../../src/cli/commands/status.js';
 import { alarmsOf, clusterFacts } from '../../src/cli/conditions/cluster-facts.js';
 import type { MemberStatus } from '../../src/client/index.js';
@@ -160,6 +161,16 @@ describe('the feature level note', () => {
     const { status, ...view } = member(name, 'n1');
     return { ...view, status: status && { ...status, level: 1, knownLevel } };
   };
+
+  it('says that a member serves nothing below the minimum level', () => {
+    const note = `A member of this version serves no requests below level ${MIN_LEVEL}`;
+    const remedyAt = (level: number) => {
+      const cluster = { ...clusterFacts([knowing('n1', MIN_LEVEL + 1)]), level };
+      return findConditions({ cluster }, 0).find(({ kind }) => kind === 'upgrade')?.remedy;
+    };
+    expect(remedyAt(MIN_LEVEL - 1)).toBe(`run "quorate cluster upgrade". ${note}`);
+    expect(remedyAt(MIN_LEVEL)).toMatch(/Until then you can downgrade$/);
+  });
 
   it('appears while members support a higher level than the cluster uses', () => {
     expect(linesOf([member('n1', 'n1'), member('n2', 'n1'), down('n3')])).toEqual([]);

@@ -1,5 +1,6 @@
 /** Conditions of the cluster as a whole. */
 import { groupBy } from '../collections/group-by.js';
+import { MIN_LEVEL } from '../levels.js';
 import { limits } from '../limits.js';
 import { utcText } from '../text/instant.js';
 import { noQuorumRemedy } from '../text/lost-quorum.js';
@@ -94,6 +95,10 @@ export function unfinishedUpgrade(cluster: ClusterFacts): Occurrence[] {
   if (cluster.alarms.some(({ kind }) => kind === 'history')) return [];
   const supporting = reports.filter(({ knownLevel }) => knownLevel === highest).map(({ name }) => name);
   const support = `${namesText(supporting)} ${supporting.length === 1 ? 'supports' : 'support'} level ${highest}`;
+  const raise =
+    cluster.level < MIN_LEVEL
+      ? `run "quorate cluster upgrade". A member of this version serves no requests below level ${MIN_LEVEL}`
+      : 'run "quorate cluster upgrade" to raise it, or it is raised automatically one day after the last member was upgraded. Until then you can downgrade';
   return [
     {
       subject: 'cluster',
@@ -102,7 +107,7 @@ export function unfinishedUpgrade(cluster: ClusterFacts): Occurrence[] {
       remedy:
         supporting.length < cluster.members.length
           ? 'upgrade the other members, then run "quorate cluster upgrade"'
-          : 'run "quorate cluster upgrade" to raise it, or it is raised automatically one day after the last member was upgraded. Until then you can downgrade',
+          : raise,
     },
   ];
 }

@@ -1,4 +1,5 @@
 /** Decides whether the cluster is healthy enough to take a member down. */
+import { MIN_LEVEL } from '../../base/levels.js';
 import type { MemberStatus } from '../../client/index.js';
 import { hasStalledDisk, type MemberView } from '../../terminal/connect/member-views.js';
 
@@ -28,7 +29,11 @@ export function healthOf(views: readonly MemberView[], earlier?: Health): Health
     const problem = status ? problemOf(status, leader, committed) : 'does not respond';
     return problem === undefined ? [] : `${name ?? address} ${problem}`;
   });
-  return { views, leader, stalled, problems: leader ? problems : [...problems, 'there is no leader'] };
+  if (!leader) problems.push('there is no leader');
+  // A member that is upgraded now would respond, but serve no requests.
+  else if (leader.level < MIN_LEVEL)
+    problems.push(`the cluster is at feature level ${leader.level} (run "quorate cluster upgrade")`);
+  return { views, leader, stalled, problems };
 }
 
 function problemOf(status: MemberStatus, leader: MemberStatus | undefined, committed: number): string | undefined {
