@@ -8,7 +8,7 @@ import { randomBytes } from 'node:crypto';
 import { QuorateError } from '../../base/errors.js';
 import { type Key, type LeaseId, NO_LEASE, type Revision, revision as revisionOf } from '../../base/ids.js';
 import { isObject, type JsonObject, objectBytes, parseObject } from '../../base/json/json-object.js';
-import { maxRecordsAt } from '../../core/machine/commands/txn-validation.js';
+import { limits } from '../../base/limits.js';
 import { currentVersion, rangeQuery } from '../../core/machine/kv/range-query.js';
 import { withNodeFault } from '../../core/machine/registry/reported-health.js';
 import type { StateMachine } from '../../core/machine/state-machine.js';
@@ -210,7 +210,7 @@ export class RecordTxn {
    * transaction.
    */
   private hasRoomFor(records: number): boolean {
-    return this.writes.size + records <= maxRecordsAt(this.machine.level) / 2;
+    return this.writes.size + records <= limits.recordsPerRegistryTxn / 2;
   }
 
   /** Discards the transaction's writes. */

@@ -252,7 +252,7 @@ export class StreamingCall extends Access implements MessageStream, Input, OpenC
    * near its user's write rate is slowed down.
    */
   replicatePacked(packet: Uint8Array, deadlineMs: number, done: OutcomeCallback): RequestHandle {
-    const { packet: command, pauseMs } = this.caller.usage.chargePacket(packet, this.machine.level);
+    const { packet: command, pauseMs } = this.caller.usage.chargePacket(packet);
     if (pauseMs > 0) this.after(sleep(pauseMs, undefined, { ref: false }), () => {});
     const write = this.caller.auditOfWrite()?.follow(command, done);
     const packed = withPrincipal(command, this.caller.principal);

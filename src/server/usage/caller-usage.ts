@@ -6,7 +6,7 @@ import { ANONYMOUS, type Principal } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
 import type { Command } from '../../core/machine/commands/all.js';
 import type { BulkOperation } from '../../core/machine/commands/bulk.js';
-import { failure, forStorage } from '../../core/machine/failure.js';
+import { failure } from '../../core/machine/failure.js';
 import { countCeiling } from '../../core/machine/quotas/ceilings.js';
 import { quotaExceeded } from '../../core/machine/quotas/errors.js';
 import type { StateMachine } from '../../core/machine/state-machine.js';
@@ -155,10 +155,9 @@ export class CallerUsage {
   /**
    * Charges an encoded bulk packet. Operations over the quota are replaced by their errors, because each is numbered in
    * its stream.
-   * @param level the cluster's feature level, which determines how errors are stored
    * @returns the packet, and how long to pause the stream so that the next packet is likely to fit
    */
-  chargePacket(packet: Uint8Array, level: number): { readonly packet: Uint8Array; readonly pauseMs: number } {
+  chargePacket(packet: Uint8Array): { readonly packet: Uint8Array; readonly pauseMs: number } {
     const { quota, meter } = this;
     const perSecond = quota?.limits.writesPerSecond;
     const isLimited = quota !== undefined && (perSecond !== undefined || this.connectionUse.isOverQuota);
@@ -172,7 +171,7 @@ export class CallerUsage {
       if (operation.kind === 'error' || writeCostOf(operation) === 0) return operation;
       rejection ??= this.takeTokens(quota, 1, false);
       if (!rejection) meter.writes.total++;
-      return rejection ? forStorage(rejection, level) : operation;
+      return rejection ?? operation;
     });
     const refillMs = perSecond ? meter.bucket.msUntil(limits.bulkOperations, perSecond) : 0;
     const pauseMs = rejection ? maxBulkPauseMs : writeCostOf(command) > 0 ? Math.min(refillMs, maxBulkPauseMs) : 0;

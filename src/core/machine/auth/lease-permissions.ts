@@ -38,10 +38,7 @@ export function missingForLease(
   return missingForOwner(permissions, id, parts, principal) ?? missingForLeasedKeys(permissions, parts.leases.get(id));
 }
 
-/**
- * Checks that the lease is not reserved for another user. At feature levels without lease ownership, the member that
- * receives the request checks instead: see server/call/foreign-leases.ts.
- */
+/** Checks that the lease is not reserved for another user. */
 function missingForOwner(
   permissions: Permissions,
   id: LeaseId,

@@ -31,7 +31,7 @@ export function validateTxn(txn: TxnCommand, level: number = FIRST_LEVEL): Error
 }
 
 /** The size limit for a txn with `ownsRecords`, in which a protocol adapter changes its own records. */
-export function maxRecordsAt(level: number): number {
+function maxRecordsAt(level: number): number {
   return level >= replaySince.registryTxn ? limits.recordsPerRegistryTxn : limits.recordsPerTxn;
 }
 
