@@ -32,7 +32,12 @@ it('commands keep their state, report the expiry, and follow again', { timeout: 
   const line = (words: string, ...rest: string[]) => start(cluster, ...words.split(' '), ...flags, ...rest);
   const program = ['--address', '127.0.0.1', '--', process.execPath, '-e', server];
   const commands = {
-    run: line('run --sync prod/app --sync-dir run', '--service', ...(await instance('prod/web')), ...program),
+    run: line(
+      'run --sync prod/app --sync-dir run --no-restart',
+      '--service',
+      ...(await instance('prod/web')),
+      ...program,
+    ),
     plainRun: line('run', '--service', ...(await instance('prod/plain')), ...program),
     sync: line('config sync prod/app synced'),
     watch: line('config watch prod/app/value'),

@@ -10,12 +10,12 @@ import { canMount } from '../support/mount.js';
 import { freePorts } from '../support/ports.js';
 import { until } from '../support/until.js';
 
-/** Prints its configuration at startup and on SIGHUP, and exits if PHASE says so. */
+/** Prints its configuration at startup and on SIGHUP, and exits if PHASE or its file says so. */
 const program = `
 import { readFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 const show = (when) => console.log(when, process.env.PHASE, readFileSync(process.argv[2], 'utf8'));
-if (process.env.PHASE === 'crash') process.exit(9);
+if (process.env.PHASE === 'crash' || readFileSync(process.argv[2], 'utf8') === 'crash') process.exit(9);
 process.on('SIGHUP', () => show('reloaded'));
 createServer((socket) => socket.on('error', () => {}).end()).listen(process.env.PORT, '127.0.0.1', () => show('started'));
 `;
@@ -55,7 +55,7 @@ beforeAll(async () => {
   config = cluster.client().config;
   nowhere = ['--endpoints', `127.0.0.1:${(await freePorts(1))[0]}`, '--timeout', '300ms'];
   everywhere = ['--endpoints', `${cluster.member('n1').client},${nowhere[1]}`];
-  ports = await freePorts(12);
+  ports = await freePorts(16);
   writeFileSync(at('program.mjs'), program);
 });
 afterEach(async () => {
@@ -279,6 +279,26 @@ it('run restarts its program under one registration, and falls back if the new p
   expect(await running.ended()).toMatchObject({ code: 143, output: 'started one 1\nstarted two 1\nstarted two 1\n' });
 });
 
+it('run restarts by default, so that files with which the program cannot start are rolled back', async () => {
+  await config.put('prod/plain/a', '1');
+  await prints(run('plain'), 'registered at');
+  await until('it follows', async () => (await config.consumers('prod/plain/a')).current === 1);
+  const release = await config.release('prod/plain/a', 'crash', { steps: [{ count: 1, forMs: 15_000 }] });
+  expect(await release.ended()).toMatchObject({ state: 'TAKEN_BACK', why: expect.stringContaining('exited with 9') });
+  await shows('plain/a', '1');
+});
+
+it.each([
+  ['watches', '--no-restart'],
+  ['polls', '--reload=true'],
+])('run only switches the files of a program that %s, with %s', async (name, flag) => {
+  await config.put(`prod/${name}/a`, '1');
+  const running = run(name, flag);
+  await prints(running, 'registered at');
+  expect((await config.put(`prod/${name}/a`, '2', { waitMs: 60_000 })).uptake).toMatchObject({ current: 1 });
+  expect([read(`${name}/a`), running.output]).toEqual(['2', 'started undefined 1\n']);
+});
+
 it('config env expands a document only on request', async () => {
   await config.put('prod/env/app.json', '{"db":{"url":"x"}}');
   const env = async (...words: string[]) => (await quorate(cluster, 'config', 'env', ...words)).output;
@@ -292,10 +312,16 @@ it('resolves secret references only with --secrets, and follows the secret', asy
   await config.put('prod/refs/app.json', `{\n\t"id": 12345678901234567890,\n\t"password": ${reference}\n}`);
   await config.put('prod/refs/app.yaml', 'password:\n  $secret: prod/vault/db # why\nport: 1\n');
   const env = (...words: string[]) => quorate(cluster, 'config', 'env', 'prod/refs/app.json', '--expand', ...words);
-  expect((await env()).errors).toContain('passed on unresolved');
+  const rejected = { code: 1, output: '', errors: expect.stringMatching(/--secrets.*--keep-references/) };
+  expect(await env()).toMatchObject(rejected);
+  expect(await env('--keep-references')).toMatchObject({
+    errors: '',
+    output: expect.stringContaining('prod/vault/db'),
+  });
   expect((await env('--secrets', 'prod/vault/*')).output).toContain(`export PASSWORD='a "b"'`);
   expect(await env('--secrets', 'prod/other')).toMatchObject({ code: 1, output: '' });
-  expect((await quorate(cluster, 'config', 'sync', 'prod/refs', 'refs', '--once')).errors).toContain('unresolved');
+  expect(await quorate(cluster, 'config', 'sync', 'prod/refs', 'refs', '--once')).toMatchObject(rejected);
+  expect(read('refs/app.json')).toBeUndefined();
 
   const sync = () => begin('config', 'sync', 'prod/refs', 'refs', '--secrets', 'prod/vault/db');
   const first = sync();
@@ -315,13 +341,19 @@ it('resolves secret references only with --secrets, and follows the secret', asy
   await showsPassword('third');
 });
 
-it.each([
-  ['app.toml', 'password = { "$secret" = "prod/vault/db" }'],
-  ['app.env', 'PASSWORD={"$secret": "prod/vault/db"}'],
-])('warns of a secret reference in %s, which it cannot resolve', async (file, text) => {
-  await config.put(`prod/${file}/${file}`, text);
-  const { errors } = await quorate(cluster, 'config', 'env', `prod/${file}/`, '--expand', '--secrets', 'prod/vault/*');
-  expect(errors).toContain('only JSON and YAML documents can be resolved');
+it('keeps its last good files when a reference arrives, and is not blocked by one that it has written', async () => {
+  const reference = '{"password": {"$secret": "prod/vault/db"}}';
+  await config.put('prod/kept/old.json', reference);
+  await config.put('prod/kept/a.json', '{}');
+  const words = ['config', 'sync', 'prod/kept', 'kept'];
+  expect(await quorate(cluster, ...words, '--once', '--keep-references')).toMatchObject({ code: 0, errors: '' });
+  const sync = begin(...words);
+  await config.put('prod/kept/b', 'unrelated');
+  await shows('kept/b', 'unrelated');
+  await config.put('prod/kept/a.json', reference);
+  await rejects('prod/kept/a.json');
+  await prints(sync, '--secrets');
+  expect([read('kept/a.json'), read('kept/old.json')]).toEqual(['{}', reference]);
 });
 
 it.skipIf(!canMount)('run starts from the last good files on a full disk, and syncs once there is space', async () => {

@@ -120,9 +120,9 @@ With --xds, GRPC_XDS_BOOTSTRAP names a bootstrap file with the instance's name, 
 loopback port, which this command relays to the members with failover and TLS. See docs/guides/xds.md.
 
 With --sync or --env, the program starts once its configuration is valid, or from the last good files if the
-cluster is unreachable. A change that fails --sync-check, --reload or --restart is undone and reported as
-rejected, which rolls back a canary release. With --restart, a service's instances take turns.
-See docs/guides/files.md.
+cluster is unreachable. With --sync, each change restarts the program, unless you pass --reload, --reload-signal
+or --no-restart. A service's instances take turns. A change that fails --sync-check, the reload or the restart is
+undone and reported as rejected, which rolls back a canary release. See docs/guides/files.md.
 
 With --job, the program is a cron job or a script. It keeps the configuration that it starts with, and waits up to
 30s for it. A canary release tries a run, and any exit code but 0 counts against it. See docs/guides/jobs.md.

@@ -120,6 +120,8 @@ class DocumentImport {
       select: (documents) => this.select(documents),
       validate: (documents) => dataOf(documents, prefix, resource.kind),
       reload: (documents) => this.writes.run(() => this.write(dataOf(documents, prefix, resource.kind))),
+      // A ConfigMap must not hold secrets, so only the pod can resolve a reference.
+      keepReferences: true,
       connectMs: connection.timeoutMs,
       report: (event, message) => log[event === 'synced' ? 'info' : 'debug'](fields, message),
     });

@@ -4,22 +4,22 @@ import { CommandError, CommandExit } from '../../terminal/exit-codes.js';
 import { type DocumentName, documentFolder, documentPrefix, filePath } from '../../terminal/parse.js';
 import { commandOption, timeoutOption } from '../sync/hook-options.js';
 import { type Owner, permissionOptions } from '../sync/permissions.js';
-import { secretsOption } from '../sync/secret-files.js';
+import { type ReferenceOptions, referenceOptions } from '../sync/secret-files.js';
 import { parseSignal } from './signals.js';
 import { type VariableOptions, variableOptions } from './variables.js';
 
-export interface ConfigurationOptions extends VariableOptions {
+export interface ConfigurationOptions extends VariableOptions, ReferenceOptions {
   readonly job?: string;
   readonly sync?: DocumentName;
   readonly syncDir?: string;
   readonly syncMode?: number;
   readonly syncSecretMode?: number;
   readonly syncOwner?: Owner;
-  readonly secrets?: readonly string[];
   readonly syncCheck?: string;
   readonly syncCheckTimeout: number;
   readonly reload?: string;
   readonly reloadSignal?: NodeJS.Signals;
+  /** Undefined without --restart and --no-restart. See restartsOnChange(). */
   readonly restart?: boolean;
   readonly reloadTimeout: number;
   readonly env?: DocumentName;
@@ -38,19 +38,25 @@ export function addConfigurationOptions(command: Command): Command {
     new Option('--reload-signal <signal>', 'signal to send to the program after the files have changed, such as HUP')
       .argParser(signalName)
       .conflicts('reload'),
-    new Option('--restart', 'drain and restart the program after its files or variables have changed').conflicts([
-      'reload',
-      'reloadSignal',
-    ]),
+    new Option(
+      '--restart',
+      'drain and restart the program after its files or variables have changed (default with --sync, unless it is reloaded)',
+    ).conflicts(['reload', 'reloadSignal']),
+    new Option('--no-restart', 'only switch the files, because the program watches them'),
     timeoutOption('--reload-timeout <duration>', 'time limit of --reload, and of --restart without --startup-timeout'),
     new Option('--env <prefix>', 'pass the documents under this prefix as environment variables').argParser(
       documentPrefix,
     ),
     ...variableOptions(),
-    secretsOption(),
+    ...referenceOptions(),
   ];
   for (const option of options) command.addOption(option);
   return command;
+}
+
+/** Restarting is the default for files, because a release would otherwise promote a value that no program has loaded. */
+export function restartsOnChange({ restart, sync, job, reload, reloadSignal }: ConfigurationOptions): boolean {
+  return restart ?? (sync !== undefined && (job ?? reload ?? reloadSignal) === undefined);
 }
 
 /** @throws CommandError if an option is given without the one that it depends on */
@@ -64,9 +70,10 @@ export function checkConfigurationOptions(options: ConfigurationOptions): void {
     ['--sync-secret-mode', options.syncSecretMode, '--sync', sync],
     ['--sync-owner', options.syncOwner, '--sync', sync],
     ['--secrets', options.secrets, '--sync or --env', sync ?? env],
+    ['--keep-references', options.keepReferences, '--sync or --env', sync ?? env],
     ['--reload', options.reload, '--sync', sync],
     ['--reload-signal', options.reloadSignal, '--sync', sync],
-    ['--restart', options.restart, '--sync or --env', sync ?? env],
+    [options.restart ? '--restart' : '--no-restart', options.restart, '--sync or --env', sync ?? env],
     ['--job', options.job, '--sync or --env', sync ?? env],
     ['--expand', options.expand, '--env', env],
     ['--allow-env', options.allowEnv, '--env', env],

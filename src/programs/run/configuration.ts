@@ -9,8 +9,9 @@ import { CommandError } from '../../terminal/exit-codes.js';
 import { SyncDirectory } from '../sync/directory.js';
 import { runHook } from '../sync/hook.js';
 import { hookOf } from '../sync/hook-options.js';
+import { referencesOf } from '../sync/secret-files.js';
 import { type Change, Sync, type SyncEvent } from '../sync/sync.js';
-import type { ConfigurationOptions } from './configuration-options.js';
+import { type ConfigurationOptions, restartsOnChange } from './configuration-options.js';
 import type { Reloader } from './reloader.js';
 import { aborted } from './signals.js';
 import { variableScope, variablesOf } from './variables.js';
@@ -48,7 +49,7 @@ export class Configuration {
       );
     // Without restarts, later changes would never reach the program, so they must not be reported as applied.
     if (this.options.job !== undefined) await Promise.all(this.syncs.map((sync) => sync.pin()));
-    else if (!this.options.restart && this.env && !this.env.isShared) await this.env.sync.close();
+    else if (!restartsOnChange(this.options) && this.env && !this.env.isShared) await this.env.sync.close();
   }
 
   variables(): Record<string, string> {
@@ -71,10 +72,10 @@ export class Configuration {
     const common = {
       connectMs,
       report,
-      secrets: options.secrets,
+      ...referencesOf(options, this.environment),
       reload: this.reload.bind(this),
       coordinate: (change: Change, activate: () => Promise<void>) =>
-        options.restart && this.reloader ? this.reloader.inTurn(change, activate) : activate(),
+        restartsOnChange(options) && this.reloader ? this.reloader.inTurn(change, activate) : activate(),
     };
     const scope = options.env && variableScope(options.env, options);
     const validate = scope && ((documents: Documents) => variablesOf(documents.values(), scope, options));
@@ -115,7 +116,7 @@ export class Configuration {
   private async reload(documents: Documents, restoring: boolean): Promise<void> {
     const { reloader, options, directory } = this;
     if (!reloader) return;
-    if (options.restart) return reloader.restart(restoring);
+    if (restartsOnChange(options)) return reloader.restart(restoring);
     const hook = hookOf('reload', options.reload, options.reloadTimeout, this.environment);
     if (!hook && !options.reloadSignal) return;
     await reloader.started();

@@ -13,11 +13,31 @@ import { isUnavailable } from '../../client/errors.js';
 import { Rejection } from './rejection.js';
 import { yamlSafeJson } from './yaml-safe-json.js';
 
-export function secretsOption(): Option {
-  return new Option(
-    '--secrets <name>',
-    'resolve "$secret" references to this document, or to this prefix followed by * (repeatable)',
-  ).argParser((name: string, previous: readonly string[] = []) => [...previous, name]);
+const keepVariable = 'QUORATE_KEEP_REFERENCES';
+
+export interface ReferenceOptions {
+  /** The secrets that `$secret` references may resolve to. */
+  readonly secrets?: readonly string[] | undefined;
+  /** Passes on the references that are not resolved, instead of rejecting their documents. */
+  readonly keepReferences?: boolean | undefined;
+}
+
+export function referenceOptions(): Option[] {
+  return [
+    new Option(
+      '--secrets <name>',
+      'resolve "$secret" references to this document, or to this prefix followed by * (repeatable)',
+    ).argParser((name: string, previous: readonly string[] = []) => [...previous, name]),
+    new Option(
+      '--keep-references',
+      `pass "$secret" references on to a program that resolves them itself (env: ${keepVariable}=1)`,
+    ),
+  ];
+}
+
+/** Adds the environment's setting. Commander would take any value for true, including 0. */
+export function referencesOf(options: ReferenceOptions, environment: NodeJS.ProcessEnv): ReferenceOptions {
+  return { secrets: options.secrets, keepReferences: options.keepReferences || environment[keepVariable] === '1' };
 }
 
 interface Reference {
@@ -31,15 +51,14 @@ export class SecretFiles {
   readonly references: SecretReferences | undefined;
   private readonly warned = new Set<string>();
 
-  /** @param allowed the values of --secrets */
   constructor(
     connection: Connection,
-    allowed: readonly string[] | undefined,
+    private readonly options: ReferenceOptions,
     private readonly warn: (message: string) => void,
   ) {
     const watch = (document: { namespace: string; key: string }) =>
       new ConfigSource(connection, document, { isBound: true });
-    this.references = allowed && new SecretReferences(allowed, watch, '--secrets');
+    this.references = options.secrets && new SecretReferences(options.secrets, watch, '--secrets');
     if (!this.references) return;
     this.references.onStall = (name, error) => {
       // The sync reports an outage itself.
@@ -49,19 +68,20 @@ export class SecretFiles {
 
   /**
    * Returns the documents with each reference replaced by a quoted string. Such a document is itself a secret.
+   * @param installed the sets of documents that the program has had already
    * @throws Rejection
    */
-  async resolve(documents: Documents): Promise<Documents> {
+  async resolve(documents: Documents, installed: readonly (Documents | undefined)[] = []): Promise<Documents> {
     const found: { document: ConfigDocument; text: string; references: Reference[] }[] = [];
     for (const document of documents.values()) {
       const text = textWithReferences(document);
       const references = text === undefined ? [] : await referencesIn(text, declaredFormat(document));
       if (text !== undefined && references.length > 0) found.push({ document, text, references });
       if (text === undefined && hasUnsupportedReference(document))
-        this.warnOnce(document.name, 'only JSON and YAML documents can be resolved');
+        this.checkUnresolved(document, '--secrets resolves only JSON and YAML documents, so convert it', installed);
     }
     if (!this.references) {
-      for (const { document } of found) this.warnOnce(document.name, 'allow the secret with --secrets');
+      for (const { document } of found) this.checkUnresolved(document, 'allow the secret with --secrets', installed);
       return documents;
     }
     const wanted = found.map(({ references }) => references.map(({ name }) => ({ $secret: name })));
@@ -84,9 +104,20 @@ export class SecretFiles {
     return resolved;
   }
 
-  private warnOnce(name: string, advice: string): void {
-    if (!this.warned.has(name))
-      this.warn(`${name} has a "$secret" reference, which is passed on unresolved: ${advice}`);
+  /** @throws Rejection, because the program would take the reference for the secret */
+  private checkUnresolved(
+    { name, key, value }: ConfigDocument,
+    advice: string,
+    installed: readonly (Documents | undefined)[],
+  ): void {
+    if (this.options.keepReferences) return;
+    const reason = `has an unresolved "$secret" reference: ${advice}, or pass --keep-references if the program resolves it`;
+    // Rejecting a file that is in use would protect nothing, and would block every change of the other files.
+    const isInUse = installed.some((documents) =>
+      asBuffer(value).equals(documents?.get(key)?.value ?? Buffer.alloc(0)),
+    );
+    if (!isInUse) throw new Rejection(`${name} ${reason}`, { document: name, reason: `it ${reason}` });
+    if (!this.warned.has(name)) this.warn(`${name} ${reason}`);
     this.warned.add(name);
   }
 }
@@ -98,10 +129,15 @@ function textWithReferences(document: ConfigDocument): string | undefined {
   return problem === undefined && text.includes('$secret') ? text : undefined;
 }
 
-/** Finds `$secret` as a key, as in TOML. PHP's variables have neither a quote nor a dot next to the name. */
+/**
+ * `$secret` as a key whose value is a document's name, as in TOML: quoted after a brace or at the start of a line, or
+ * after a dot. A variable of that name in PHP or in a shell script does not match.
+ */
+const keyedReference = /(?:(?:\{\s*|^[ \t]*|\.)\\?["']\$secret\\?["']|\.\$secret)[ \t]*[=:]\s*\\?["']?[\w.-]+\\?\//m;
+
 function hasUnsupportedReference({ value }: ConfigDocument): boolean {
   const bytes = asBuffer(value);
-  return bytes.includes('$secret') && /(?:["']\$secret["']|\.\$secret)[ \t]*[=:]/.test(bytes.toString('latin1'));
+  return bytes.includes('$secret') && keyedReference.test(bytes.toString('latin1'));
 }
 
 /** JSON is read as YAML, whose parser knows where each node is. The rest of the file can then stay as it is. */

@@ -27,7 +27,7 @@ import { SyncCache } from './cache.js';
 import type { SyncDirectory } from './directory.js';
 import { type Hook, runHook } from './hook.js';
 import { Rejection } from './rejection.js';
-import { SecretFiles } from './secret-files.js';
+import { type ReferenceOptions, SecretFiles } from './secret-files.js';
 
 export type SyncEvent = 'synced' | 'rejected' | 'trouble';
 
@@ -39,7 +39,7 @@ export interface Change {
   readonly afterRevision: number;
 }
 
-export interface SyncOptions {
+export interface SyncOptions extends ReferenceOptions {
   readonly scope: BindingScope;
   /** Default: the connection's identity. */
   readonly consumer?: ConsumerIdentity | undefined;
@@ -60,8 +60,6 @@ export interface SyncOptions {
    * are a rollback.
    */
   readonly coordinate?: ((change: Change, activate: () => Promise<void>) => Promise<void>) | undefined;
-  /** The secrets that `$secret` references may resolve to. */
-  readonly secrets?: readonly string[] | undefined;
   /** How long to wait for the first response from the cluster. */
   readonly connectMs: number;
   readonly report: (event: SyncEvent, message: string) => void;
@@ -133,7 +131,7 @@ export class Sync {
     this.source = new ConfigSource(connection, options.scope, { isBound: true, consumer: options.consumer });
     const warn = (message: string) => options.report('trouble', message);
     this.cache = new SyncCache(options.directory, () => connection.ring.origin, warn);
-    this.secrets = new SecretFiles(connection, options.secrets, warn);
+    this.secrets = new SecretFiles(connection, options, warn);
     if (this.secrets.references) this.secrets.references.onChange = () => this.schedule();
     this.firstResult = new Promise((resolve) => {
       this.onResult = resolve;
@@ -444,7 +442,8 @@ export class Sync {
   private async attempt(published: Documents): Promise<ValidationResult<undefined, Error>> {
     let fingerprint: string | undefined;
     try {
-      const documents = await this.secrets.resolve(this.options.select?.(published) ?? published);
+      const selected = this.options.select?.(published) ?? published;
+      const documents = await this.secrets.resolve(selected, [this.documents, this.stable]);
       fingerprint = fingerprintOf(documents);
       if (this.documents && fingerprint === fingerprintOf(this.documents)) this.accept(documents);
       else if (this.isRollback(fingerprint)) await this.apply(documents, true);
@@ -502,7 +501,7 @@ export class Sync {
       // The program may be waiting for these files in order to start.
       report('trouble', `${errorMessage(error)}; keeping the files, because ${reasonToKeep(isRollback, fallback)}`);
       this.unloaded = toError(error);
-      // For `run --restart`, this is the attempt whose failure ends the run.
+      // If `run` restarts its program, this is the attempt whose failure ends the run.
       if (before) await this.loadAgain(documents, true);
       if (this.unloaded) this.onResult(this.unloaded);
     }

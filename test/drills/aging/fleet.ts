@@ -60,7 +60,7 @@ export class Fleet {
     }
     const port = await freePort();
     const server = `require('node:net').createServer((socket) => socket.destroy()).listen(${port}, '127.0.0.1')`;
-    const line = `run --service ${namespace}/run --port ${port} --sync ${namespace} --sync-dir conf`;
+    const line = `run --service ${namespace}/run --port ${port} --sync ${namespace} --sync-dir conf --reload true`;
     const words = [...line.split(' '), '--', process.execPath, '--eval', server];
     const env = { PATH: process.env.PATH, ...this.environmentOf('run') };
     const child = launch([process.execPath, this.cluster.script, ...words], { cwd: this.cluster.path('run'), env });

@@ -154,6 +154,7 @@ export class Fleet {
     const sync = ['config', 'sync', prefix, syncDirectory, '--check', validate, '--consumer', JSON.stringify(identity)];
     const run = `run --service ${prefix} --id ${id} --address ${address} --port ${port} --sync ${prefix}`.split(' ');
     if (registers !== 'run') return [program, [...quorate, ...sync]];
-    return [[...quorate, ...run, '--sync-dir', syncDirectory, '--sync-check', validate, '--', ...program]];
+    const files = ['--sync-dir', syncDirectory, '--sync-check', validate, '--no-restart'];
+    return [[...quorate, ...run, ...files, '--', ...program]];
   }
 }

@@ -6,7 +6,12 @@ import type { BindingScope, Documents } from '../../../client/binding/document-t
 import type { ConfigClient, ConfigDocument } from '../../../client/index.js';
 import { runInForeground } from '../../../programs/run/foreground.js';
 import { type VariableOptions, variableOptions, variableScope, variablesOf } from '../../../programs/run/variables.js';
-import { SecretFiles, secretsOption } from '../../../programs/sync/secret-files.js';
+import {
+  type ReferenceOptions,
+  referenceOptions,
+  referencesOf,
+  SecretFiles,
+} from '../../../programs/sync/secret-files.js';
 import { callCommand, formatOf, printResult } from '../../../terminal/call.js';
 import { consumerOption } from '../../../terminal/consumer-option.js';
 import { CommandError, CommandExit, ProgramExit } from '../../../terminal/exit-codes.js';
@@ -16,9 +21,7 @@ import { type DocumentName, documentPrefix } from '../../../terminal/parse.js';
 import { withClient } from '../../../terminal/session.js';
 import type { Terminal } from '../../../terminal/terminal.js';
 
-interface Options extends VariableOptions {
-  readonly secrets?: readonly string[];
-}
+type Options = VariableOptions & ReferenceOptions;
 
 export function envCommand(terminal: Terminal): Command {
   const command = callCommand('env', 'run a program with documents as its environment variables')
@@ -26,7 +29,7 @@ export function envCommand(terminal: Terminal): Command {
     .argument('<prefix>', 'namespace or namespace/prefix; with --expand, also one document', documentPrefix)
     .argument('[program...]', 'program and arguments, after --; if omitted, the variables are printed as shell exports')
     .addOption(consumerOption());
-  for (const option of [...variableOptions(), secretsOption()]) command.addOption(option);
+  for (const option of [...variableOptions(), ...referenceOptions()]) command.addOption(option);
   return command
     .addHelpText(
       'after',
@@ -46,7 +49,8 @@ Examples:
     .action(async (prefix: DocumentName, [program, ...words]: string[], options: Options, self: Command) => {
       const scope = variableScope(prefix, options);
       const documents = await withClient(self, terminal, async ({ client, connection }) => {
-        const secrets = new SecretFiles(connection, options.secrets, (text) => terminal.writeError(text));
+        const references = referencesOf(options, terminal.environment);
+        const secrets = new SecretFiles(connection, references, (text) => terminal.writeError(text));
         const published = await documentsIn(client.config, scope);
         return secrets.resolve(published).finally(() => secrets.references?.close());
       });

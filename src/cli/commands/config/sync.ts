@@ -9,7 +9,7 @@ import { SyncDirectory } from '../../../programs/sync/directory.js';
 import { runHook } from '../../../programs/sync/hook.js';
 import { commandOption, hookOf, timeoutOption } from '../../../programs/sync/hook-options.js';
 import { type Permissions, permissionOptions } from '../../../programs/sync/permissions.js';
-import { secretsOption } from '../../../programs/sync/secret-files.js';
+import { type ReferenceOptions, referenceOptions, referencesOf } from '../../../programs/sync/secret-files.js';
 import { Sync, type SyncEvent } from '../../../programs/sync/sync.js';
 import { callCommand, callSettings, eventText } from '../../../terminal/call.js';
 import { openConnection } from '../../../terminal/connect/connect.js';
@@ -19,8 +19,7 @@ import { type DocumentName, documentFolder, filePath } from '../../../terminal/p
 import { unreachable } from '../../../terminal/session.js';
 import type { Terminal } from '../../../terminal/terminal.js';
 
-interface Options extends Permissions {
-  readonly secrets?: readonly string[];
+interface Options extends Permissions, ReferenceOptions {
   readonly check?: string;
   readonly checkTimeout: number;
   readonly reload?: string;
@@ -40,9 +39,8 @@ export function syncCommand(terminal: Terminal): Command {
     .addOption(commandOption('--reload <command>', 'shell command to run after the files have changed'))
     .addOption(timeoutOption('--reload-timeout <duration>', 'time limit of the reload command'))
     .option('--once', 'sync once and exit')
-    .addOption(secretsOption())
     .addOption(consumerOption());
-  for (const option of permissionOptions()) command.addOption(option);
+  for (const option of [...referenceOptions(), ...permissionOptions()]) command.addOption(option);
   return command
     .addHelpText(
       'after',
@@ -76,7 +74,7 @@ async function syncFiles(from: DocumentName, to: string, options: Options, self:
   if (!options.once && (options.check || options.reload)) warnIfOrphansLeak((text) => report('trouble', text));
   const interrupted = aborted(terminal.interrupted());
   const scope = { namespace: from.namespace, prefix: from.key };
-  const { mode, secretMode, owner, secrets } = options;
+  const { mode, secretMode, owner } = options;
   const directory = await SyncDirectory.open(
     to,
     scope,
@@ -92,7 +90,7 @@ async function syncFiles(from: DocumentName, to: string, options: Options, self:
     directory,
     check: hookOf('check', options.check, options.checkTimeout, terminal.environment),
     reload: async (documents) => reload && runHook(reload, directory.path, documents),
-    secrets,
+    ...referencesOf(options, terminal.environment),
     connectMs: timeoutMs,
     report,
   });
