@@ -9,12 +9,12 @@ export interface CallbackFailure {
   readonly stack?: string | undefined;
 }
 
-type Outcome = Promise<CallbackFailure | undefined> | undefined;
+/** A callback's failure, if any. It is a promise if the callback returned one. */
+export type Outcome = CallbackFailure | undefined | Promise<CallbackFailure | undefined>;
 
 /**
  * Calls a listener, and warns if it throws or its promise is rejected.
  * @param name completes the sentence "… threw an error"
- * @returns if the listener returned a promise, one that resolves with its failure, if any
  */
 export function invoke<Event>(log: Log, name: string, listener: (event: Event) => unknown, event: Event): Outcome {
   return attempt(log, name, listener, () => listener(event));
@@ -58,7 +58,7 @@ function attempt(log: Log, name: string, key: unknown, call: () => unknown): Out
     const result = call();
     if (isThenable(result)) return Promise.resolve(result).then(() => undefined, report);
   } catch (thrown) {
-    report(thrown);
+    return report(thrown);
   }
   return undefined;
 }

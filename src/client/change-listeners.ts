@@ -24,7 +24,7 @@ export class ChangeListeners<Listener, Change> {
    * @param correctionOf returns the change that leads from the overtaken ones to the current value, if one is needed
    */
   constructor(
-    private readonly call: (listener: Listener, change: Change) => Promise<unknown> | undefined,
+    private readonly call: (listener: Listener, change: Change) => unknown,
     private readonly correctionOf: (overtaken: readonly Change[]) => Change | undefined,
   ) {}
 
@@ -61,8 +61,8 @@ export class ChangeListeners<Listener, Change> {
       this.repeat(listener, calls);
     };
     const outcome = this.call(listener, change);
-    if (outcome === undefined) onSettled();
-    else void outcome.then(onSettled);
+    if (outcome instanceof Promise) void outcome.then(onSettled);
+    else onSettled();
   }
 
   private repeat(listener: Listener, calls: Calls<Change>): void {

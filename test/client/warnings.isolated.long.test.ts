@@ -47,22 +47,24 @@ describe("a binding's listener", () => {
   const applied = async (name: string, value: string) =>
     (await operator.config.put(name, value, { waitMs: 60_000 })).uptake?.current === 1;
 
-  test('that rejects stops a canary release, and one that throws does not reject the version', async () => {
+  test.each(['throw', 'reject'])('that fails by %s stops a canary release, and others still run', async (bad) => {
     captureWarnings();
     await operator.config.put('canary/mode', 'good');
     const binding = program().config.bind('canary', { key: 'mode' }, z.string());
     binding.onChange(({ current }) => {
-      if (current === 'throw') throw new Error('thrown');
+      if (current === 'throw') throw new Error('no such mode');
       return current === 'reject' ? Promise.reject(new Error('no such mode')) : undefined;
     });
+    const heard: string[] = [];
+    binding.onChange(({ current }) => heard.push(current));
     await binding.ready();
-    expect(await applied('canary/mode', 'throw')).toBe(true);
+    expect(await applied('canary/mode', bad)).toBe(false);
     expect(await applied('canary/mode', 'good')).toBe(true);
-    const release = await operator.config.release('canary/mode', 'reject', { steps: [{ count: 1, forMs: 600_000 }] });
+    const release = await operator.config.release('canary/mode', bad, { steps: [{ count: 1, forMs: 600_000 }] });
     const ended = await release.ended();
     expect([ended.state, JSON.stringify(ended)]).toEqual(['TAKEN_BACK', expect.stringContaining('no such mode')]);
     await until('the stable version counts as applied', async () => (await refusal('canary/mode')) === '');
-    expect(binding.current).toBe('good');
+    expect(heard).toEqual([bad, 'good', bad, 'good']);
   });
 
   test('that rejects late blames only the document that caused it, and only while that is applied', async () => {

@@ -1,5 +1,5 @@
 /** Tracks which documents each change of a binding came from, so that a listener's failure is blamed only on those. */
-import type { CallbackFailure } from '../callbacks.js';
+import type { Outcome } from '../callbacks.js';
 import type { ConfigDocument } from '../config/document.js';
 
 /** A change whose listener is still running, or has failed. */
@@ -47,8 +47,8 @@ export class AppliedVersions {
     ];
   }
 
-  /** Follows a listener's promise. Resolves with true if it failed while its documents were still applied. */
-  async follow(names: readonly string[], outcome: Promise<CallbackFailure | undefined>): Promise<boolean> {
+  /** Follows a listener's call. Resolves with true if it failed while its documents were still applied. */
+  async follow(names: readonly string[], outcome: Outcome): Promise<boolean> {
     if (names.length === 0) return false;
     const change: Change = { names };
     // Everyone who may read a document sees the reason, and the message may quote a secret.

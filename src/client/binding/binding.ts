@@ -6,7 +6,7 @@ import { errorMessage } from '../../base/thrown.js';
 import type { HeldBack } from '../../wire/proto/gen/quorate.js';
 import { addAbortListener, removeAbortListener } from '../abort-listeners.js';
 import { ageOf, type CacheLabel, mismatchOf, warnAboutCache } from '../cache-label.js';
-import { invoke, isThenable } from '../callbacks.js';
+import { invoke, isThenable, type Outcome } from '../callbacks.js';
 import { ChangeListeners } from '../change-listeners.js';
 import { integer, invalidArgument, milliseconds, text } from '../checks.js';
 import type { ConfigSource } from '../config/config-watch.js';
@@ -244,8 +244,8 @@ export class ConfigBinding<Value> {
    * Calls the listener whenever `current` changes, except for the initial value. Returns a function that removes the
    * listener.
    *
-   * The listener is not awaited. If it throws or rejects, the client warns and `current` keeps the new value. A rejected
-   * promise is also reported to the cluster as a rejection of that version, which stops a canary release.
+   * The listener is not awaited. If it throws or rejects, the client warns and reports that version as rejected, which
+   * stops a canary release. `current` keeps the new value, and the other listeners still run.
    *
    * If its promise settles after that of a later call, the listener is called again with the current value, and with the
    * overtaken one as `previous`. A program therefore ends on the newest value. If that repeat fails, the client only
@@ -524,7 +524,7 @@ export class ConfigBinding<Value> {
     this.changeListeners.notify({ change, validated: this.applied, names: changed });
   }
 
-  private deliver(listener: ChangeListener<Value>, { change, names }: Delivery<Value>): Promise<unknown> | undefined {
+  private deliver(listener: ChangeListener<Value>, { change, names }: Delivery<Value>): Outcome {
     const outcome = this.call('an onChange listener', listener, change);
     if (outcome !== undefined)
       void this.versions.follow(names, outcome).then((hasFailed) => hasFailed && this.reportRejections());
