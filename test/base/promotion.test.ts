@@ -86,4 +86,6 @@ it("finds references to the source's secrets in each format", () => {
   const text = `{"$secret": "qa\\/a\\/b"} {$secret: qa/c} '$secret':\n  'qa/d' "$secret" = "qa/e" $secret: qa2/f $secret: live/g`;
   expect(sourceSecretsIn(text, { source: 'qa', target: 'live' })).toEqual(['qa/a/b', 'qa/c', 'qa/d', 'qa/e']);
   expect(sourceSecretsIn(text, { source: 'qa', target: 'qa' })).toEqual([]);
+  const replaced = '[{$secret: qa/c}, {$secret: qa/d}]';
+  expect(sourceSecretsIn(text, { source: 'qa', target: 'live' }, replaced)).toEqual(['qa/a/b', 'qa/e']);
 });

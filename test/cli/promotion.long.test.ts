@@ -83,13 +83,20 @@ describe.each([
     expect([await live('a.json'), await live('b.json')]).toEqual(['{}', '{}']);
   });
 
-  it("warns about references to the source's secrets, but only in what is copied", async () => {
-    const { from, copy } = await layered();
+  it("rejects a copy that adds a reference to the source's secrets, unless it is forced", async () => {
+    const { from, to, copy } = await layered();
     await from.put('qa/env.yaml', 'password: {$secret: qa/in-layer}');
     await from.put('qa/db.json', { a: { $secret: 'qa/db/password' }, b: { $secret: 'shared/key' } });
-    const warning = 'live/db.json would reference secrets of qa: qa/db/password';
-    const { output, errors } = await copy('--json');
-    expect([errors, JSON.parse(output).warnings]).toEqual([`warning: ${warning}`, [warning]]);
+    const errors = expect.stringMatching(/: live\/db.json would reference secrets of qa: qa\/db\/password;.*--force/);
+    for (const flags of ['--yes', '--dry-run']) expect(await copy(flags)).toMatchObject({ code: 4, errors });
+    expect(await to.get('live/db.json')).toBeUndefined();
+    expect(await copy('--force')).toMatchObject({ code: 0, errors: '' });
+
+    // A reference that the target has already, or one to a third namespace, is no obstacle.
+    await from.put('qa/db.json', { a: { $secret: 'qa/db/password' }, b: { $secret: 'shared/other' }, c: 1 });
+    expect(await copy('db.json --path c')).toMatchObject({ code: 0, errors: '' });
+    expect(await copy('db.json')).toMatchObject({ code: 0, errors: '' });
+    expect((await to.get('live/db.json'))?.text()).toContain('shared/other');
   });
 
   it('copies single values, and keeps the rest byte for byte', async () => {
@@ -107,9 +114,10 @@ describe.each([
       output: expect.stringContaining('nothing to copy'),
     });
     expect(await copy('a.yaml --path db.old --path key --delete')).toMatchObject({
-      code: 0,
+      code: 4,
       errors: expect.stringContaining('qa/key'),
     });
+    expect(await copy('a.yaml --path db.old --path key --delete --force')).toMatchObject({ code: 0 });
     expect(await live('a.yaml')).not.toContain('old');
     expect(await copy('a.yaml --path db.poo')).toMatchObject({ code: 3 });
     expect(await copy('--path db')).toMatchObject({ code: 2 });

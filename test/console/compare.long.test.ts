@@ -133,6 +133,8 @@ describeInBrowser('comparing, copying and searching documents in the console', (
     await press(page, 'Select all');
     await press(page, 'Review 2 changes');
     await sees(page, 'prod/web/l/db.json would reference secrets of staging: staging/web/password.');
+    await expect.poll(() => page.getByRole('button', { name: 'Publish 2 changes' }).isDisabled()).toBe(true);
+    await page.getByLabel('Let prod read these secrets of staging').check();
     await press(page, 'Publish 2 changes');
     await sees(page, 'Published 2 changes in prod.');
     expect((await root.config.get('prod/web/l/app.yaml'))?.text()).toBe('db: prod\npool: 7\nurl: staging\n');

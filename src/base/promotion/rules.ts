@@ -12,7 +12,6 @@ export interface Candidate {
   readonly source?: Side | undefined;
   readonly target?: Side | undefined;
   readonly targetIsLayer?: boolean | undefined;
-  readonly sourceSecrets?: readonly string[] | undefined;
 }
 
 interface Direction {
@@ -48,19 +47,23 @@ export class PromotionRules {
   }
 
   /** Describes how copying the document could make the target use the source's resources. */
-  warningsOf({ key, target, sourceSecrets = [] }: Candidate): string[] {
-    const { source: from, target: to } = this.direction;
-    const name = `${to}/${key}`;
-    const newLayer = `${name} is a new layer with the source's values: check that they also suit the target`;
-    return [
-      ...(sourceSecrets.length > 0 ? [secretWarning(name, from, sourceSecrets)] : []),
-      ...(!target && this.futureLayers.has(key) ? [newLayer] : []),
-    ];
+  warningsOf({ key, target }: Candidate): string[] {
+    if (target || !this.futureLayers.has(key)) return [];
+    const name = `${this.direction.target}/${key}`;
+    return [`${name} is a new layer with the source's values: check that they also suit the target`];
   }
 }
 
-export function secretWarning(document: string, source: string, secrets: readonly string[]): string {
-  return `${document} would reference secrets of ${source}: ${secrets.join(', ')}`;
+/** Describes each document whose copy would make the target read secrets of the source. The user must allow that. */
+export function addedReferences(
+  { source, target }: Direction,
+  documents: readonly { readonly key: string; readonly sourceSecrets?: readonly string[] | undefined }[],
+): string[] {
+  return documents.flatMap(({ key, sourceSecrets = [] }) =>
+    sourceSecrets.length > 0
+      ? `${target}/${key} would reference secrets of ${source}: ${sourceSecrets.join(', ')}`
+      : [],
+  );
 }
 
 const maxReferences = 20;
@@ -69,18 +72,24 @@ const reference = /\$secret["']?\s*[:=]\s*["']?([\w.-]+)\\?\/([^\s"',}\]]{1,256}
 /**
  * Returns the first secrets of the source namespace that a text references, as in `{"$secret": "qa/db/password"}`.
  * It does not parse the text, so that it is cheap enough for every document of a comparison.
+ * @param replaced the target's present text, whose references are left out
  */
-export function sourceSecretsIn(text: string, { source, target }: Direction): string[] {
+export function sourceSecretsIn(text: string, { source, target }: Direction, replaced = ''): string[] {
   // Between two clusters, a namespace of the same name has the target's own secrets.
-  return source === target ? [] : secretsReferencedIn(text, source);
+  return source === target ? [] : secretsReferencedIn(text, source, new Set(namesIn(replaced, source)));
 }
 
 /** Like sourceSecretsIn, for any namespace. */
-export function secretsReferencedIn(text: string, source: string): string[] {
+export function secretsReferencedIn(text: string, source: string, ignored?: ReadonlySet<string>): string[] {
   const names = new Set<string>();
-  for (const [, namespace, key = ''] of text.matchAll(reference)) {
-    if (namespace === source) names.add(`${source}/${key.replaceAll('\\/', '/')}`);
+  for (const name of namesIn(text, source)) {
+    if (!ignored?.has(name)) names.add(name);
     if (names.size === maxReferences) break;
   }
   return [...names];
+}
+
+function* namesIn(text: string, source: string): Generator<string> {
+  for (const [, namespace, key = ''] of text.matchAll(reference))
+    if (namespace === source) yield `${source}/${key.replaceAll('\\/', '/')}`;
 }

@@ -3,7 +3,7 @@ import { type Node, previewNode } from '../../base/formats/node.js';
 import { Malformed } from '../../base/formats/tree.js';
 import { type PathParts, pathPartsOf } from '../../base/promotion/path-parts.js';
 import type { ComparedPath, PathComparison } from '../../base/promotion/paths.js';
-import { secretWarning, sourceSecretsIn } from '../../base/promotion/rules.js';
+import { sourceSecretsIn } from '../../base/promotion/rules.js';
 import type { ComparedDocument } from '../../wire/http/compare.js';
 import { useLive } from '../data/use-live.js';
 import { type Content, noContent, withText } from '../documents/content.js';
@@ -13,6 +13,7 @@ import { hexOf } from '../text/bytes.js';
 import { number, sentence } from '../text/words.js';
 import { Loading } from '../ui/loading.js';
 import { Notice, ReadFailure } from '../ui/notice.js';
+import { useAddedReferences } from './added-references.js';
 import { readContent } from './read-content.js';
 import type { Direction } from './use-comparison.js';
 
@@ -26,7 +27,7 @@ interface Props {
 
 /** Copies the chosen values of one structured document, and leaves the rest of the target as it is. */
 export function CopyPathsDialog({ direction, of, onClose }: Props) {
-  const { source, target } = direction;
+  const { target } = direction;
   const { key } = of;
   const parts = pathPartsOf(of);
   const isOwnValues = (side: 'source' | 'target') => typeof parts !== 'string' && parts[side] === 'overrides';
@@ -51,7 +52,8 @@ export function CopyPathsDialog({ direction, of, onClose }: Props) {
   const value = useMemo(() => ({ hex: hexOf(after.bytes) }), [after]);
   const change = useChange(before, after);
   const failure = [comparison, edited].find((each) => typeof each === 'string');
-  const secrets = sourceSecretsIn(result?.text ?? '', direction);
+  const sourceSecrets = sourceSecretsIn(result?.text ?? '', direction, before.text);
+  const references = useAddedReferences(direction, [{ key, sourceSecrets }]);
   const toggle = (id: string) =>
     setChosen(chosen.includes(id) ? chosen.filter((each) => each !== id) : [...chosen, id]);
   return (
@@ -61,7 +63,7 @@ export function CopyPathsDialog({ direction, of, onClose }: Props) {
       title={`Copy values of ${key} to ${target}`}
       words={{ button: 'Publish', busy: 'Publishing…', whether: 'the values were copied', outlook: '' }}
       effect={`Everything else in ${isOwnValues('target') ? 'its own values' : 'the document'} stays as it is in ${target}.`}
-      problem={result ? undefined : (failure ?? 'Select values first')}
+      problem={result ? references.problem : (failure ?? 'Select values first')}
       onClose={onClose}
     >
       <ReadFailure what="the documents" of={read} />
@@ -75,7 +77,7 @@ export function CopyPathsDialog({ direction, of, onClose }: Props) {
           onToggle={toggle}
         />
       )}
-      {secrets.length > 0 && <Notice tone="warn">{secretWarning(`${target}/${key}`, source, secrets)}.</Notice>}
+      {references.fields}
       {result?.reformatted && (
         <Notice tone="warn">The document cannot be edited in place, so its comments and layout are lost.</Notice>
       )}

@@ -16,6 +16,7 @@ import { navigate } from '../frame/router.js';
 import { count, list, sentence } from '../text/words.js';
 import { Button } from '../ui/button.js';
 import { Notice, WriteFailure } from '../ui/notice.js';
+import { useAddedReferences } from './added-references.js';
 import { ComparedEntry } from './compared-entry.js';
 import { changesEither, type Direction } from './use-comparison.js';
 
@@ -49,6 +50,7 @@ export function CopyReview({ direction, documents, onClose }: Props) {
   const { merged, rejection } = useDryRun(direction, delivery.problem ? undefined : request);
   const dependents = merged.map(({ name }) => name).filter((name) => !keys.some((key) => name === `${target}/${key}`));
   const rules = new PromotionRules(direction, documents);
+  const references = useAddedReferences(direction, documents);
   const changes = count(documents.length, 'change');
   const words = delivery.labels ?? {
     button: `Publish ${changes}`,
@@ -89,6 +91,7 @@ export function CopyReview({ direction, documents, onClose }: Props) {
       <form class="review" onSubmit={submit}>
         <Comment value={comment} onChange={setComment} placeholder={`copied from ${source}`} />
         {delivery.fields}
+        {references.fields}
         {rejection && !write.error && !write.busy && (
           <Notice tone="bad" title="These documents cannot be copied" reason={rejection.reason}>
             {sentence(rejection.message)}
@@ -96,7 +99,13 @@ export function CopyReview({ direction, documents, onClose }: Props) {
         )}
         <WriteFailure whether={words.whether} of={write} />
         <div class="actions field">
-          <Button kind="main" submit writes busy={write.busy && words.busy} disabled={blocked ?? delivery.problem}>
+          <Button
+            kind="main"
+            submit
+            writes
+            busy={write.busy && words.busy}
+            disabled={blocked ?? delivery.problem ?? references.problem}
+          >
             {words.button}
           </Button>
           <Button onClick={() => onClose(0)}>Back to comparison</Button>

@@ -39,7 +39,7 @@ export const ComparedDocument = z
     sourceSecrets: z
       .array(z.string())
       .optional()
-      .describe('Up to 20 secrets of the source namespace that the copied content references.'),
+      .describe('Up to 20 secrets of the source namespace to which a copy would add a reference.'),
   })
   .meta({ id: 'ComparedDocument' });
 export type ComparedDocument = z.infer<typeof ComparedDocument>;

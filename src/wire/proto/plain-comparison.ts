@@ -33,7 +33,7 @@ export interface ComparedDocument {
   readonly obstacle?: string | undefined;
   /** True if other documents use the target document as a layer. */
   readonly targetIsLayer?: boolean | undefined;
-  /** Up to 20 secrets of the source namespace that the copied content references with `$secret`. */
+  /** Up to 20 secrets of the source namespace to which a copy would add a `$secret` reference. */
   readonly sourceSecrets?: string[] | undefined;
 }
 

@@ -41,11 +41,12 @@ export function compareDocument<Version extends Comparable>(
   };
 }
 
+/** Returns the source's secrets that the copied content references, and the target does not yet. */
 function referencedSecrets(direction: Direction, from: Comparable, to: Comparable | undefined): string[] {
   if (isSecret(from)) return [];
-  if (from.source && copiedPart(direction, from, to) !== 'value') return sourceSecretsIn(from.source.own, direction);
-  const value = asBuffer(from.value);
-  return value.includes('$secret') ? sourceSecretsIn(value.toString(), direction) : [];
+  const copied = from.source && copiedPart(direction, from, to) !== 'value' ? from.source.own : asBuffer(from.value);
+  if (!copied.includes('$secret')) return [];
+  return sourceSecretsIn(copied.toString(), direction, to && !isSecret(to) ? asBuffer(to.value).toString() : '');
 }
 
 type Outcome = Pick<ComparedDocument, 'state' | 'differences' | 'upToDate'>;

@@ -4,7 +4,7 @@ import { QuorateError } from '../../../../base/errors.js';
 import { Malformed } from '../../../../base/formats/tree.js';
 import { pathPartsOf } from '../../../../base/promotion/path-parts.js';
 import { PathComparison, selectsPath } from '../../../../base/promotion/paths.js';
-import { secretWarning, sourceSecretsIn } from '../../../../base/promotion/rules.js';
+import { sourceSecretsIn } from '../../../../base/promotion/rules.js';
 import { decodeTextFile } from '../../../../base/system/text-file.js';
 import { bomEncoding } from '../../../../base/text/byte-order-mark.js';
 import { withLineFeeds } from '../../../../base/text/line-endings.js';
@@ -47,15 +47,13 @@ export async function planPaths(
 
     const { text, reformatted } = comparison.copy(chosen);
     const put = encodedLike(target, targetText.includes('\r\n') ? text.replaceAll('\n', '\r\n') : text);
-    const secrets = sourceSecretsIn(text, { source: from.namespace, target: to.namespace });
+    const sourceSecrets = sourceSecretsIn(text, { source: from.namespace, target: to.namespace }, targetText);
     return {
       ...planned,
       action: 'change',
       note: [`only ${selectors.join(', ')}`, kept].filter(Boolean).join('; '),
-      warnings: [
-        ...(secrets.length > 0 ? [secretWarning(name, from.namespace, secrets)] : []),
-        ...(reformatted ? [`${name} cannot be edited in place, so its comments and layout are lost`] : []),
-      ],
+      document: { ...document, sourceSecrets },
+      warnings: reformatted ? [`${name} cannot be edited in place, so its comments and layout are lost`] : [],
       edit: {
         part: parts.target,
         diff: difference(target, put),

@@ -2,6 +2,7 @@ import { Argument, type Command, Option } from 'commander';
 import { layerModes, partToCopy } from '../../../../base/documents/layer-modes.js';
 import { QuorateError } from '../../../../base/errors.js';
 import { limits } from '../../../../base/limits.js';
+import { addedReferences } from '../../../../base/promotion/rules.js';
 import type { ComparedDocument, Copied, CopyOptions } from '../../../../client/index.js';
 import { confirmed } from '../../../../terminal/auth/prompts.js';
 import { callCommand } from '../../../../terminal/call.js';
@@ -41,6 +42,7 @@ interface Options extends PlanOptions, ChangeOptions, ProposalOptions, StepOptio
   readonly dryRun?: boolean;
   readonly diff?: boolean;
   readonly yes?: boolean;
+  readonly force?: boolean;
 }
 
 export function copyCommand(terminal: Terminal): Command {
@@ -59,6 +61,7 @@ export function copyCommand(terminal: Terminal): Command {
     .option('--yes', 'skip the confirmation prompt')
     .option('--delete', 'also delete the documents, or with --path the values, that exist only in the target')
     .option('--secrets', 'also copy, replace or delete secrets whose keys you did not name')
+    .option('--force', 'allow new "$secret" references from the target to secrets of the source')
     .addOption(
       new Option(
         '--layers <mode>',
@@ -75,7 +78,8 @@ export function copyCommand(terminal: Terminal): Command {
 The documents are copied atomically, as one publication, canary release or proposal, under the target's schemas
 and review rules. If one of them changes in either namespace after the command has shown it, nothing is copied
 and the exit code is 4. Copying a secret requires "config secrets" in the source, and it stays a secret.
-Secrets, and documents that are layers in the target, are skipped unless you name their keys.
+Secrets, and documents that are layers in the target, are skipped unless you name their keys. A copy that
+would add a "$secret" reference to a secret of the source fails with exit code 4.
 
 Examples:
   quorate config copy staging prod --dry-run
@@ -115,6 +119,7 @@ async function copy(
   checkCount(pending);
   await session.announceCluster();
   if (!session.format) await show(plan, options, terminal);
+  if (!options.force) checkReferences(selection, pending);
   const warnings = pending.flatMap((each) => each.warnings);
   warn(warnings, terminal);
   const result = {
@@ -174,6 +179,19 @@ async function checkSourceExists({ source, target }: Ends): Promise<void> {
     'CONFIG_NOT_FOUND',
     `${source.label} has no documents that you may read, so nothing was deleted from ${target.label}; check the name, or use "quorate config delete"`,
     { namespace: source.namespace },
+  );
+}
+
+function checkReferences(selection: Selection, pending: readonly PlannedCopy[]): void {
+  const { source, target } = selection;
+  const added = addedReferences(
+    selection,
+    pending.map(({ document }) => document),
+  );
+  if (added.length === 0) return;
+  throw new CommandError(
+    `nothing was copied: ${added.join('; ')}; keep such references in a layer of each namespace, copy the other values with --path, or add --force to let ${target} read these secrets of ${source}`,
+    CommandExit.PRECONDITION,
   );
 }
 
