@@ -217,7 +217,10 @@ func (d *Document[T]) apply(u update) error {
 func (d *Document[T]) use(u update) (err error) {
 	defer func() {
 		if cause := recover(); cause != nil {
-			err = fmt.Errorf("panicked: %v", cause)
+			err = panicError{cause}
+		}
+		if err != nil && u.Secret {
+			err = withheldError{err}
 		}
 	}()
 	if d.cached != nil && bytes.Equal(u.Value, d.body) {

@@ -34,7 +34,8 @@ func (d *Document[T]) loadCache() error {
 	if l.Name != c.name && !c.check() {
 		return nil
 	}
-	if err = d.use(update{Value: content}); err == nil {
+	// The file does not say whether it holds a secret.
+	if err = d.use(update{Value: content, Secret: true}); err == nil {
 		d.cache, d.cached = c, d.value.Swap(nil)
 		d.stable = update{Version: l.Version, Revision: l.Revision, Value: content}
 	}

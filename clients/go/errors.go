@@ -90,3 +90,21 @@ func sleep(ctx context.Context, duration time.Duration) bool {
 	await(ctx, nil, duration)
 	return ctx.Err() == nil
 }
+
+// panicError is a panic in the program's parser or listener.
+type panicError struct{ cause any }
+
+func (e panicError) Error() string { return fmt.Sprintf("panicked: %v", e.cause) }
+
+// withheldError shows only the type of an error about a secret.
+type withheldError struct{ cause error }
+
+func (e withheldError) Unwrap() error { return e.cause }
+
+func (e withheldError) Error() string {
+	root := e.cause
+	for errors.Unwrap(root) != nil {
+		root = errors.Unwrap(root)
+	}
+	return fmt.Sprintf("%T (message withheld: it may quote a secret)", root)
+}

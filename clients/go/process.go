@@ -56,6 +56,7 @@ type update struct {
 	Version   int64
 	Revision  int64
 	Release   int64 // Not 0 if the version has not been promoted.
+	Secret    bool
 	Value     []byte
 	Instances []*target
 	Error     *failure

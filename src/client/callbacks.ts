@@ -15,9 +15,16 @@ export type Outcome = CallbackFailure | undefined | Promise<CallbackFailure | un
 /**
  * Calls a listener, and warns if it throws or its promise is rejected.
  * @param name completes the sentence "… threw an error"
+ * @param hasSecrets returns true if the listener has had a secret, which its error may quote
  */
-export function invoke<Event>(log: Log, name: string, listener: (event: Event) => unknown, event: Event): Outcome {
-  return attempt(log, name, listener, () => listener(event));
+export function invoke<Event>(
+  log: Log,
+  name: string,
+  listener: (event: Event) => unknown,
+  event: Event,
+  hasSecrets?: () => boolean,
+): Outcome {
+  return attempt(log, name, listener, () => listener(event), hasSecrets);
 }
 
 /** Like invoke(), for an optional callback that may be a method and use `this`. */
@@ -41,9 +48,9 @@ export function guardedLog(log: Log): Log {
 }
 
 /** @param key identifies the callback, so that its warnings are throttled whatever it throws */
-function attempt(log: Log, name: string, key: unknown, call: () => unknown): Outcome {
+function attempt(log: Log, name: string, key: unknown, call: () => unknown, hasSecrets?: () => boolean): Outcome {
   const report = (thrown: unknown): CallbackFailure => {
-    const failure = failureOf(thrown);
+    const failure: CallbackFailure = hasSecrets?.() ? { message: withoutMessage(thrown) } : failureOf(thrown);
     warn(log, {
       code: 'QUORATE_CALLBACK_FAILED',
       level: 'error',
@@ -65,6 +72,12 @@ function attempt(log: Log, name: string, key: unknown, call: () => unknown): Out
 
 export function isThenable(value: unknown): value is PromiseLike<unknown> {
   return typeof Object(value).then === 'function';
+}
+
+/** Describes an error about a secret by its type. The stack is left out too, because it starts with the message. */
+export function withoutMessage(thrown: unknown): string {
+  const type = thrown instanceof Error || types.isNativeError(thrown) ? thrown.constructor.name : typeof thrown;
+  return `${type} (message withheld: it may quote a secret)`;
 }
 
 /** Anything can be thrown, including objects that `String()` rejects. */

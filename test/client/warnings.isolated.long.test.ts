@@ -108,7 +108,8 @@ describe("a binding's listener", () => {
     binding.onChange(({ current }) => Promise.reject(new Error(`cannot log in with ${current}`)));
     await binding.ready();
     await operator.config.put('refs/password', 'new');
-    await until('it is rejected', async () => (await refusal('refs/password')) === 'an onChange listener failed');
+    const reason = 'an onChange listener failed: Error (message withheld: it may quote a secret)';
+    await until('it is rejected', async () => (await refusal('refs/password')) === reason);
     expect(await refusal('refs/app')).toBe('');
   });
 });

@@ -18,6 +18,8 @@ interface Sources {
 }
 
 export class AppliedVersions {
+  /** Stays true after the last secret has gone, because listeners also get the previous value. */
+  hasHadSecrets = false;
   private sources: Sources = { documents: new Map(), secrets: new Map() };
   private readonly changes = new Set<Change>();
 
@@ -32,6 +34,7 @@ export class AppliedVersions {
   update(documents: Iterable<ConfigDocument>, secrets: Iterable<ConfigDocument>): string[] {
     const before = this.sources;
     this.sources = { documents: byName(documents), secrets: byName(secrets) };
+    this.hasHadSecrets ||= this.sources.secrets.size > 0 || hasSecret(this.sources.documents);
     const changed = new Set(this.changedSince(before));
     for (const change of this.changes) if (change.names.some((name) => changed.has(name))) this.changes.delete(change);
     return [...changed];
@@ -51,15 +54,16 @@ export class AppliedVersions {
   async follow(names: readonly string[], outcome: Outcome): Promise<boolean> {
     if (names.length === 0) return false;
     const change: Change = { names };
-    // Everyone who may read a document sees the reason, and the message may quote a secret.
-    const { documents, secrets } = this.sources;
-    const hasSecrets = secrets.size > 0 || [...documents.values()].some(({ secret }) => secret);
     this.changes.add(change);
     const failure = await outcome;
-    if (failure) change.reason = `an onChange listener failed${hasSecrets ? '' : `: ${failure.message}`}`;
+    if (failure) change.reason = `an onChange listener failed: ${failure.message}`;
     else this.changes.delete(change);
     return this.changes.has(change);
   }
+}
+
+export function hasSecret(documents: ReadonlyMap<string, ConfigDocument>): boolean {
+  return [...documents.values()].some(({ secret }) => secret);
 }
 
 function byName(documents: Iterable<ConfigDocument>): Named {

@@ -6,7 +6,7 @@ import { errorMessage } from '../../base/thrown.js';
 import type { HeldBack } from '../../wire/proto/gen/quorate.js';
 import { addAbortListener, removeAbortListener } from '../abort-listeners.js';
 import { ageOf, type CacheLabel, mismatchOf, warnAboutCache } from '../cache-label.js';
-import { invoke, isThenable, type Outcome } from '../callbacks.js';
+import { invoke, isThenable, type Outcome, withoutMessage } from '../callbacks.js';
 import { ChangeListeners } from '../change-listeners.js';
 import { integer, invalidArgument, milliseconds, text } from '../checks.js';
 import type { ConfigSource } from '../config/config-watch.js';
@@ -20,7 +20,7 @@ import { warn } from '../warnings.js';
 import type { ConfigEvent } from '../watch/events.js';
 import type { WatchSource } from '../watch/resumable-watch.js';
 import { staleMsOf, warnAboutStop } from '../watch/stalls.js';
-import { AppliedVersions } from './applied-versions.js';
+import { AppliedVersions, hasSecret } from './applied-versions.js';
 import { type Difference, differences, freeze, type Validated } from './difference.js';
 import {
   type BindingScope,
@@ -447,9 +447,10 @@ export class ConfigBinding<Value> {
       this.secrets?.accept();
       return { valid: true, value: { value: result.value, input: filled.value } };
     } catch (error) {
+      const cause = this.secrets || hasSecret(documents) ? withoutMessage(error) : errorMessage(error);
       return {
         valid: false,
-        issues: [{ message: `the schema threw an error: ${errorMessage(error)}`, document: undefined, path: [] }],
+        issues: [{ message: `the schema threw an error: ${cause}`, document: undefined, path: [] }],
       };
     }
   }
@@ -525,7 +526,7 @@ export class ConfigBinding<Value> {
   }
 
   private deliver(listener: ChangeListener<Value>, { change, names }: Delivery<Value>): Outcome {
-    const outcome = this.call('an onChange listener', listener, change);
+    const outcome = this.call('an onChange listener', listener, change, () => this.versions.hasHadSecrets);
     if (outcome !== undefined)
       void this.versions.follow(names, outcome).then((hasFailed) => hasFailed && this.reportRejections());
     return outcome;
@@ -548,8 +549,8 @@ export class ConfigBinding<Value> {
     this.problemListeners.notify({ problem: this.currentProblem });
   }
 
-  private call<Event>(name: string, callback: (event: Event) => unknown, event: Event) {
-    return invoke(this.log, `${name} of the binding ${scopeName(this.scope)}`, callback, event);
+  private call<Event>(name: string, callback: (event: Event) => unknown, event: Event, hasSecrets?: () => boolean) {
+    return invoke(this.log, `${name} of the binding ${scopeName(this.scope)}`, callback, event, hasSecrets);
   }
 
   /** A parser's exception makes a document invalid. Its promise is not awaited, so a rejection is only reported. */

@@ -140,6 +140,15 @@ export class LocalFile {
   }
 }
 
+/** Drops the parser's message, which quotes the text. That may be a secret. */
+function parseFile(text: string): unknown {
+  try {
+    return JSON.parse(text);
+  } catch {
+    throw new Error('it is not valid JSON');
+  }
+}
+
 /**
  * Reads a file of any scope, and returns the scope's name with the documents.
  * @throws if the file is missing or unusable
@@ -147,7 +156,7 @@ export class LocalFile {
 export async function readLocalFile(name: string): Promise<Stored & { readonly scope: string }> {
   const { text, problem } = decodeTextFile(await readFile(name));
   if (problem !== undefined) throw new Error(`it ${problem}`);
-  const file: unknown = JSON.parse(text);
+  const file = parseFile(text);
   if (!isRecord(file) || file.format !== format || !Array.isArray(file.documents))
     throw new Error(`it is not in the ${format} format`);
   const scope = String(file.of);

@@ -47,7 +47,10 @@ export interface ViewOptions {
 export class LiveView<Item extends { readonly revision: number }, Changes extends ChangesEvent = ChangesEvent> {
   private readonly items = new Map<string, Item>();
   private readonly listeners = new ChangeListeners<(change: ViewChange<Item>) => void, ViewChange<Item>>(
-    (listener, change) => invoke(this.log, 'a view listener', listener, change),
+    (listener, change) =>
+      invoke(this.log, 'a view listener', listener, change, () =>
+        [...this.items.values(), ...change.updated, ...change.removed].some((item) => 'secret' in item && item.secret),
+      ),
     (overtaken) => this.currentStateOf(overtaken),
   );
   private readonly waiters = new Waiters<void>();

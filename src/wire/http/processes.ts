@@ -53,6 +53,7 @@ export const Updates = z.object({
       version: count.optional(),
       revision: count.optional().describe('The revision that wrote the version. Both go back only after a restore.'),
       release: count.optional().describe('The open release that the version belongs to. Do not cache such a version.'),
+      secret: z.boolean().optional().describe('The value is a secret. Do not log or report errors that may quote it.'),
       value: z.string().optional().describe('Base64.'),
       error,
     }),

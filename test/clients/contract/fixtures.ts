@@ -42,6 +42,15 @@ export class Fixtures {
 
   readonly main = lazily(() => this.start({}));
 
+  /** Gives `main` a master key, so that it can store secrets. */
+  readonly masterKey = lazily(async () => {
+    const { cluster, endpoint } = await this.main();
+    const secrets = (...words: string[]) =>
+      runOrThrow([process.execPath, this.script, 'secrets', ...words], { cwd: cluster.directory });
+    await secrets('keygen', 'k1');
+    await secrets('use', 'k1', '--endpoints', endpoint);
+  });
+
   /** Has the same name as `main`, as two clusters with the default name do. */
   readonly other = lazily(() => this.start({}));
 

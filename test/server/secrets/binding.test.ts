@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
 import * as z from 'zod';
+import { captureWarnings } from '../../client/warnings.js';
 import { until } from '../../support/until.js';
 import { password, secret, startMember } from './fixture.js';
 
@@ -64,4 +65,23 @@ it('a member hides the reason why a consumer rejected a secret', async () => {
   config.bind('prod', 'db', z.object({ password: quoting }));
   await until('the consumer has rejected it', async () => (await config.consumers(password)).refused === 1);
   expect((await config.consumers(password)).consumers).toMatchObject([{ refusal: '(secret)' }]);
+});
+
+it('the client logs only the type of an error that a schema or a listener throws for a secret', async () => {
+  const warnings = captureWarnings();
+  const { config } = await startMember();
+  await config.put(password, '1', secret);
+  const parsing = z.string().transform((text) => JSON.parse(text));
+  const [parsed, heard] = [
+    config.bind('prod', 'db', z.object({ password: parsing })),
+    config.bind('prod', 'db', z.any()),
+  ];
+  const view = config.view({ namespace: 'prod' });
+  await Promise.all([parsed.ready(), heard.ready(), view.ready()]);
+  heard.onChange(({ current }) => JSON.parse(current.password));
+  view.onChange(({ updated }) => updated.map((document) => document.json()));
+  await config.put(password, 'hunter2');
+  await until('all three warn', () => warnings.length === 3);
+  for (const warning of warnings) expect(warning).toContain('SyntaxError (message withheld');
+  expect(warnings.join()).not.toContain('hunter2');
 });

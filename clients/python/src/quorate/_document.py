@@ -27,6 +27,7 @@ class _Version(NamedTuple):
     body: bytes
     is_canary: bool = False
     revision: int = 0
+    is_secret: bool = False
 
 
 class Document(Generic[T]):
@@ -143,7 +144,7 @@ class Document(Generic[T]):
         if not isinstance(revision := update["revision"], int):
             raise ValueError("invalid revision")
         body = base64.b64decode(update["value"], validate=True)
-        return _Version(update["version"], body, bool(update.get("release")), revision)
+        return _Version(update["version"], body, bool(update.get("release")), revision, bool(update.get("secret")))
 
     def _receive(self, tag: str, content: _Version | QuorateError) -> None:
         with self._lock:
@@ -194,7 +195,8 @@ class Document(Generic[T]):
         try:
             self._use(content)
         except BaseException as error:
-            self._rejection = f"{type(error).__name__}: {error}".encode(errors="replace").decode()[:256]
+            text = _without_message(error) if content.is_secret else f"{type(error).__name__}: {error}"
+            self._rejection = text.encode(errors="replace").decode()[:256]
             self._error = QuorateError(self._rejection, reason="INVALID_CONFIG")
             log.warning("watch of %s rejected version %s: %s", self._name, content.number, self._rejection)
         else:
@@ -224,7 +226,11 @@ class Document(Generic[T]):
                 body, cache = read_document(self._process.members, self._name, self._cache_file)
                 # A uWSGI worker has its master's first value, and other workers may have saved a later one.
                 if not self._applied or (self._applied.body != body and cache.is_usable()):
-                    self._use(_Version(0, body))
+                    try:
+                        self._use(_Version(0, body))
+                    except Exception as error:
+                        # The file does not say whether it holds a secret.
+                        raise ValueError(_without_message(error)) from None
                     self._tag, self._rejection, self._cache = "", "", cache
                     self._stable = _Version(cache.version, body, revision=cache.revision), cache
         except Exception as error:
@@ -261,6 +267,10 @@ class Document(Generic[T]):
                 write_document(members, self._name, self._cache_file, version.body, version.number, version.revision)
         except OSError as error:
             log.warning("watch of %s cannot write the cache file: %s", self._name, error)
+
+
+def _without_message(error: BaseException) -> str:
+    return f"{type(error).__name__} (message withheld: it may quote a secret)"
 
 
 def _in_loop(listener: Callable[[T], Any]) -> Callable[[T], object]:

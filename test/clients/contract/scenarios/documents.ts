@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { cacheFile } from '../cached.js';
 import { expectSoon, takes, throughout } from '../expectations.js';
 import type { Scenario } from '../scenario.js';
 import type { Stage } from '../stage.js';
@@ -104,7 +105,7 @@ export const documents: readonly Scenario[] = [
   {
     name: 'a failing listener rejects the version, which stays the value',
     covers: ['If one fails, the version is reported as rejected'],
-    except: ['Synchronous listeners'],
+    after: { libraries: '0.11.0' },
     async run(s) {
       const program = await s.watching();
       await program.run('listen', { name: s.document });
@@ -113,6 +114,32 @@ export const documents: readonly Scenario[] = [
       assert.equal(await program.run('value', { name: s.document }), 'unusable');
       await s.put('two');
       await s.untilConfirmed();
+    },
+  },
+  {
+    name: 'an error about a secret is logged and reported without its message',
+    covers: ['For a secret, the message is withheld', 'the error of a cache file'],
+    after: { libraries: '0.11.0', members: '0.11.0' },
+    async run(s) {
+      await s.fixtures.masterKey();
+      const put = (value: string) => s.admin.config.put(s.document, value, { secret: true });
+      const program = await s.watching({ file: cacheFile });
+      await program.run('listen', { name: s.document });
+      const reasons: string[] = [];
+      for (const value of ['invalid', 'unusable']) {
+        await put(value);
+        await untilRejected(s, /./);
+        reasons.push((await s.consumers())[0]?.refusal ?? '');
+        await put('two');
+        await s.untilConfirmed();
+      }
+      await program.end('orderly');
+      await s.write(cacheFile, 'invalid hunter2');
+      const next = await s.watching({ file: cacheFile });
+      await next.untilLogged(new RegExp(`WARN.*${cacheFile}`));
+      const everything = [...reasons, program.log(), next.log()].join('\n');
+      assert.doesNotMatch(everything, /the value is invalid|the listener failed|hunter2/);
+      assert.match(program.log(), /withheld/);
     },
   },
   {

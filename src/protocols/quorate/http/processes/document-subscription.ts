@@ -147,10 +147,9 @@ export class DocumentSubscription implements WatchPosition, WatchSink {
     else {
       const value = Buffer.from(call.keyring.open(document)).toString('base64');
       const { version, revision, release } = document;
-      updates.add(
-        'documents',
-        Buffer.from(JSON.stringify({ name, tag, version, revision, release: release || undefined, value })),
-      );
+      const secret = isSecret(document) || undefined;
+      const entry = { name, tag, version, revision, release: release || undefined, secret, value };
+      updates.add('documents', Buffer.from(JSON.stringify(entry)));
     }
     return tag;
   }

@@ -188,8 +188,9 @@ public final class Document<T> extends Subscription {
       use(new String(Base64.getDecoder().decode(update.value()), UTF_8), update);
     } catch (Exception | Error e) {
       cache.stage(null);
-      LOG.log(Level.WARNING, "watch of " + name + " rejected version " + update.version() + ": " + e);
-      return new QuorateException(e.toString(), 0, "INVALID_CONFIG");
+      String reason = update.secret() ? withoutMessage(e) : e.toString();
+      LOG.log(Level.WARNING, "watch of " + name + " rejected version " + update.version() + ": " + reason);
+      return new QuorateException(reason, 0, "INVALID_CONFIG");
     }
     cache.flush();
     return null;
@@ -239,7 +240,12 @@ public final class Document<T> extends Subscription {
     }
     // Another document need not parse, and its label is the better explanation.
     if (name.equals(origin.name()) || origin.endpoints() == null) {
-      value = parser.parse(content);
+      try {
+        value = parser.parse(content);
+      } catch (Exception | AssertionError e) {
+        // The file does not say whether it holds a secret.
+        throw new IOException(withoutMessage(e));
+      }
       text = content;
       stable = new Stable(content, origin.version(), origin.revision(), origin);
     }
@@ -253,6 +259,10 @@ public final class Document<T> extends Subscription {
         update.version(), update.revision());
     Cache.replace(file, content);
     Cache.replace(labelOf(file), Channel.GSON.toJson(origin));
+  }
+
+  private static String withoutMessage(Throwable error) {
+    return error.getClass().getName() + " (message withheld: it may quote a secret)";
   }
 
   private static Path labelOf(Path file) {

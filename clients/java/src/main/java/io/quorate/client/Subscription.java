@@ -18,7 +18,7 @@ abstract class Subscription {
   }
 
   /** It has an error, a document's content in Base64, or a service's instances. Stable versions have release 0. */
-  record Update(String name, String tag, long version, long revision, long release, String value,
+  record Update(String name, String tag, long version, long revision, long release, boolean secret, String value,
       List<Endpoint> instances, Channel.Failure error) {
     Update {
       // Members would reject every later poll that carries any other tag.
