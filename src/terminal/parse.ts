@@ -195,7 +195,10 @@ export function pair(text: string, previous: Readonly<Record<string, string>> = 
 
 /** Collects the values of a repeated option. Each value may also be a comma-separated list. */
 export function list(text: string, previous: readonly string[] = []): string[] {
-  return [...previous, ...text.split(',').filter((part) => part !== '')];
+  const items = text.split(',').filter((part) => part !== '');
+  // An unset shell variable must not lift a restriction.
+  if (items.length === 0) throw new InvalidArgumentError('Expected at least one value.');
+  return [...previous, ...items];
 }
 
 /** Parses a duration before now (`2d`), a UTC date, or a timestamp with a time zone. */

@@ -19,15 +19,18 @@ it.each([
   ['a.toml', 'a = hunter2', 'is not valid TOML at line 1'],
   ['a.xml', '<a>\n</hunter2>', 'is not XML in line 2'],
   ['a.properties', 'a=1\nb=C:\\users', 'has a malformed \\u escape in line 2'],
-])('%s with %j gets a warning in a pipe, and --strict rejects it', async (file, text, problem) => {
+])('%s with %j is rejected, and gets a warning with --unchecked', async (file, text, problem) => {
   save(`conf/${file}`, text);
   save('conf/good.json', '{}');
   const lines = ['config push conf prod --yes', `config put prod/${file} --file conf/${file}`];
-  for (const line of lines)
-    expect(await quorate(`${line} --strict`)).toMatchObject({ code: 4, errors: expect.stringContaining(problem) });
+  for (const line of lines.flatMap((each) => [each, `${each} --strict`])) {
+    const { code, errors } = await quorate(line);
+    expect([code, errors]).toEqual([4, expect.stringContaining(problem)]);
+    expect(errors).not.toContain('hunter2');
+  }
   expect([file, 'good.json'].map(versionOf)).toEqual([undefined, undefined]);
   for (const line of lines) {
-    const { code, errors } = await quorate(line);
+    const { code, errors } = await quorate(`${line} --unchecked`);
     expect(code).toBe(0);
     expect(errors).toContain(`warning: prod/${file}: this ${problem}`);
     expect(errors).not.toContain('hunter2');
@@ -37,7 +40,7 @@ it.each([
 it.each(['utf8', 'utf16le'] as const)('a byte order mark of %s does not hide a syntax error', async (encoding) => {
   save('a.json', Buffer.from('\uFEFF{\n"a": }', encoding));
   const { errors } = await quorate('config put prod/a.json --file a.json');
-  expect(errors).toMatch(/warning: .*(byte order mark|UTF-16).*\nwarning: .*not valid JSON at line 2/);
+  expect(errors).toMatch(/note: .*(byte order mark|UTF-16).*\n.*not valid JSON at line 2/);
 });
 
 it.each([
@@ -66,7 +69,7 @@ it.each(['yaml', 'properties', 'toml', 'env'])(
 it('the bundled CLI loads every parser', async () => {
   for (const format of ['json', 'toml', 'xml', 'yaml']) save(`conf/a.${format}`, '[');
   const words = [packageFile('dist/bin/quorate.cjs'), 'config', 'push', 'conf', 'prod', '--endpoints', address()];
-  const { stderr } = await promisify(execFile)(process.execPath, words);
+  const { stderr } = await promisify(execFile)(process.execPath, [...words, '--unchecked']);
   expect(stderr.match(/(?<=this is not (?:valid )?)[A-Z]+/g)).toEqual(['JSON', 'TOML', 'XML', 'YAML']);
 });
 

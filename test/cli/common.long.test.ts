@@ -36,11 +36,11 @@ describe('output', () => {
   });
 
   it.each(['config put prod/a.json --file a.json', 'config push . prod --dry-run'])(
-    'of "%s" warns about invalid JSON, on a terminal and in a pipe',
+    'of "%s" reports invalid JSON, on a terminal and in a pipe',
     async (line) => {
       save('a.json', '{a');
       expect((await quorate(line, { interactive: true })).errors).toContain('prod/a.json: this is not valid JSON');
-      expect(await quorate(line)).toMatchObject({ code: 0, errors: expect.stringContaining('this is not valid JSON') });
+      expect(await quorate(line)).toMatchObject({ code: 4, errors: expect.stringContaining('this is not valid JSON') });
       save('a.json', '{}');
       expect((await quorate(line, { interactive: true })).errors).not.toContain('JSON');
     },

@@ -22,10 +22,6 @@ async function setUp() {
 const answering = (...typed: string[]) => ({ interactive: true, typed, questions: [] });
 
 describe.each([
-  ['config put prod/a.json {', 'prod/a.json: this is not valid JSON'],
-  ["config put prod/a.yaml 'a: [' --at +1h", 'prod/a.yaml: this is not valid YAML'],
-  ['config release prod/a.json { --manual', 'prod/a.json: this is not valid JSON'],
-  ['config propose prod/a.toml = --at +1h', 'prod/a.toml: this is not valid TOML'],
   ['config put prdo/a 1', 'there is no namespace prdo yet; did you mean prod?'],
   ['config release prod/usd 1 --manual', 'there is no document prod/usd yet; did you mean prod/used?'],
   ['service register Prod/web 127.0.0.1:1 --detach', 'did you mean prod?'],

@@ -68,8 +68,9 @@ export function importCommand(terminal: Terminal): Command {
     .addHelpText(
       'after',
       `
-From a file: applies the lines in order, each exactly once. {"key":"a","delete":true} deletes a key. Rejected
-lines are reported, and the import continues. --author and --comment are recorded in the document history.
+From a file: applies the lines in order, each exactly once. {"key":"a","delete":true} deletes a key. If the
+cluster has a different value for a key or document, nothing is written and the exit code is 4, unless you add
+--force. Rejected lines are reported, and the import continues.
 
 From etcd: copies into the cluster at --endpoints. Keys keep their values and leases, but get new revisions and
 versions. A lease keeps its ID unless that ID is already in use. It gets its remaining time without --follow,
@@ -146,15 +147,14 @@ function consulPrefix({ prefix = '' }: ImportOptions): string {
 
 function importFile(file: string, options: ImportOptions, self: Command, terminal: Terminal): Promise<void> {
   const { author, comment = '' } = options;
-  const { timeoutMs } = callSettings(self, terminal);
   return withClient(self, terminal, async (session) => {
     await session.announceCluster();
     const commit = await commitFor(file === '-' ? undefined : file, {}, terminal);
     await importLines(
       session,
-      { file, encoding: options.encoding },
+      { file, encoding: options.encoding, force: options.force },
       { author: author ?? (await session.currentUser()), comment, commit },
-      timeoutMs,
+      callSettings(self, terminal),
       terminal,
     );
   });

@@ -37,7 +37,7 @@ const sourcesByFlag: Readonly<Record<string, readonly string[]>> = {
   '--skip': archives,
   '--secret': archives,
   '--no-secret': archives,
-  '--force': archives,
+  '--force': [file, ...archives],
   '--dry-run': archives,
   '--yes': archives,
 };

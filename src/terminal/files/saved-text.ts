@@ -26,6 +26,12 @@ function textIn(bytes: Uint8Array): string | undefined {
   return bomEncoding(bytes) ? declaringUtf8(text) : text;
 }
 
+/** Converts text that has a byte order mark to UTF-8 without one. Anything else is returned unchanged. */
+export function withoutByteOrderMark(saved: Uint8Array): Uint8Array {
+  const text = bomEncoding(saved) && textIn(saved);
+  return text === undefined ? saved : Buffer.from(text);
+}
+
 /** Strips the trailing newline from a single line. Multi-line text is returned unchanged. */
 export function bareLine(text: string): string {
   return /^([^\r\n]*)\r?\n$/.exec(text)?.[1] ?? text;

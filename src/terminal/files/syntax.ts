@@ -1,12 +1,9 @@
 /** Checks the syntax and encoding of values before they are published. */
 import { isAscii, isUtf8 } from 'node:buffer';
-import { Option } from 'commander';
 import { declaredFormat } from '../../base/documents/content-type.js';
 import { Malformed } from '../../base/formats/tree.js';
 import { decodeTextFile, strangeEncoding } from '../../base/system/text-file.js';
-import { CommandError, CommandExit } from '../exit-codes.js';
-import { counted, escapeControls } from '../output/table.js';
-import type { Terminal } from '../terminal.js';
+import { escapeControls } from '../output/table.js';
 
 export interface Value {
   readonly name: string;
@@ -16,7 +13,14 @@ export interface Value {
   readonly secret?: boolean | undefined;
 }
 
-const binaryType = /^(?:image|audio|video|font)\/|octet-stream/i;
+export function isBinaryType(contentType: string): boolean {
+  return /^(?:image|audio|video|font)\/|octet-stream/i.test(contentType);
+}
+
+/** Returns true if the bytes are only white space, such as the newline that `echo "$UNSET"` prints. */
+export function isBlank(bytes: Uint8Array): boolean {
+  return decodeTextFile(bytes).text.trim() === '';
+}
 
 /** Parsers are loaded lazily to keep CLI startup fast. Each throws Malformed. */
 const parsers = {
@@ -25,6 +29,7 @@ const parsers = {
   TOML: async () => (await import('../../base/formats/toml.js')).readToml,
   XML: async () => (await import('../../base/formats/xml.js')).checkXml,
   properties: async () => checkProperties,
+  env: async () => (await import('../../base/formats/assignments.js')).readEnv,
 };
 
 /** java.util.Properties rejects only one thing: a `\u` without four hex digits, as in `C:\users`. */
@@ -36,7 +41,7 @@ function checkProperties(text: string): void {
 export function formatToCheck({ name, contentType }: Omit<Value, 'bytes'>): keyof typeof parsers | undefined {
   if (contentType ? /[/+]xml\s*(?:;|$)/i.test(contentType) : /\.xml$/i.test(name)) return 'XML';
   const format = declaredFormat({ contentType, key: contentType ? '' : name });
-  return format === 'env' || format === 'text' ? undefined : format;
+  return format === 'text' ? undefined : format;
 }
 
 /** @param mayQuote whether the message may quote from the value */
@@ -55,10 +60,10 @@ export async function syntaxProblem(value: Value, mayQuote: boolean): Promise<st
   }
 }
 
-function encodingProblem({ name, bytes, contentType }: Value): string | undefined {
+export function encodingProblem({ name, bytes, contentType }: Value): string | undefined {
   const mustBeText =
     /^text\//i.test(contentType) || declaredFormat({ contentType, key: contentType ? '' : name }) !== undefined;
-  const problem = binaryType.test(contentType) ? undefined : strangeEncoding(bytes, mustBeText);
+  const problem = isBinaryType(contentType) ? undefined : strangeEncoding(bytes, mustBeText);
   if (problem) return `the value ${problem}; --encoding converts it`;
   // Catch a stale charset. A document converted to UTF-8 keeps its content type, so HTTP clients would misread it.
   const charset = /;\s*charset="?(?!utf-?8)([\w-]+)/i.exec(contentType)?.[1];
@@ -82,41 +87,4 @@ export async function likelyMistakes(value: Value): Promise<string[]> {
   if (formatToCheck(value) !== 'YAML') return [];
   const { yamlWarnings } = await import('../../base/formats/yaml-warnings.js');
   return yamlWarnings(text).map(({ line, message }) => `line ${line} has ${message}`);
-}
-
-export function strictOption(): Option {
-  return new Option(
-    '--strict',
-    'reject text that is not UTF-8, and JSON, YAML, TOML, XML or properties that do not parse',
-  );
-}
-
-/**
- * Reports problems on stderr. Parsers quote from the value, so their details are shown only at a terminal, and never
- * for a secret.
- * @returns true if a value does not parse
- * @throws CommandError if there is a problem and `strict` is set
- */
-export async function checkValues(
-  values: readonly Value[],
-  strict: boolean | undefined,
-  terminal: Terminal,
-): Promise<boolean> {
-  let invalid = 0;
-  let isMalformed = false;
-  for (const value of values) {
-    const name = escapeControls(value.name);
-    const problems = await valueProblems(value, terminal.interactive && !value.secret);
-    for (const problem of problems) terminal.writeError(`${strict ? '' : 'warning: '}${name}: ${problem}`);
-    for (const mistake of await likelyMistakes(value)) terminal.writeError(`warning: ${name}: ${mistake}`);
-    if (problems.length === 0) continue;
-    invalid++;
-    isMalformed ||= (await syntaxProblem(value, false)) !== undefined;
-  }
-  if (strict && invalid > 0)
-    throw new CommandError(
-      `nothing was published: --strict rejects the ${counted(invalid, 'document')} listed above`,
-      CommandExit.PRECONDITION,
-    );
-  return isMalformed;
 }

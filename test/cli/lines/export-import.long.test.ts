@@ -132,8 +132,8 @@ test('export lists the in-scope data that it cannot represent', async () => {
   expect(await leftOut('export --documents spring/')).toEqual([]);
 });
 
-test('import stops at a malformed line and reports its number', async () => {
-  const { code, errors } = await quorate(target, 'import -', '{"key":"z","value":"1"}\nnonsense\n');
+test('import --force stops at a malformed line and reports its number', async () => {
+  const { code, errors } = await quorate(target, 'import - --force', '{"key":"z","value":"1"}\nnonsense\n');
   expect(code).toBe(2);
   expect(errors).toMatch(/line 2 is not JSON .*; the preceding lines were written/);
   expect((await quorate(target, 'export --prefix z')).output).toBe('{"key":"z","value":"1"}\n');

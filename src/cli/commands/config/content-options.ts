@@ -1,16 +1,19 @@
 /** Options for supplying the content of a document. */
 import { type Command, Option } from 'commander';
 import { contentTypeFor } from '../../../base/documents/content-type.js';
+import { bomEncoding } from '../../../base/text/byte-order-mark.js';
 import { errorMessage } from '../../../base/thrown.js';
 import type { ConfigClient, ConfigDocument, PublishChange } from '../../../client/index.js';
 import { fullName } from '../../../core/model/config-keys.js';
 import { CommandError, CommandExit } from '../../../terminal/exit-codes.js';
 import { encodingOption } from '../../../terminal/files/encoding-option.js';
-import { checkValues, strictOption } from '../../../terminal/files/syntax.js';
+import { conversionsOf, withoutByteOrderMark } from '../../../terminal/files/saved-text.js';
+import { isBinaryType } from '../../../terminal/files/syntax.js';
+import { checkValues, type NewValue, strictOption, uncheckedOption } from '../../../terminal/files/value-check.js';
 import { type DocumentName, filePath } from '../../../terminal/parse.js';
 import type { Terminal } from '../../../terminal/terminal.js';
 import type { Risks } from '../../risks.js';
-import { stableVersion } from './former-version.js';
+import { stableValue, stableVersion } from './former-version.js';
 
 export interface ContentOptions {
   readonly file?: string;
@@ -20,12 +23,12 @@ export interface ContentOptions {
   readonly toUtf8?: boolean;
   readonly encoding?: string;
   readonly strict?: boolean;
+  readonly unchecked?: boolean;
 }
 
-export interface GivenContent extends Pick<ContentOptions, 'secret' | 'contentType' | 'part' | 'strict'> {
+export interface GivenContent extends Pick<ContentOptions, 'secret' | 'contentType' | 'part' | 'strict' | 'unchecked'> {
   readonly put: Uint8Array;
-  /** True for `'' --part own`. An empty file or pipe is more likely the output of a command that failed. */
-  readonly clearsOwnValues?: boolean;
+  readonly isLiteral?: boolean;
 }
 
 export function addContentOptions(command: Command): Command {
@@ -44,8 +47,9 @@ export function addContentOptions(command: Command): Command {
       ).choices(['own', 'whole']),
     )
     .addOption(encodingOption('the value'))
-    .option('--to-utf8', 'convert to UTF-8 by the byte order mark; without one, the value must be valid UTF-8')
-    .addOption(strictOption());
+    .option('--to-utf8', 'always convert by the byte order mark; without one, the value must be valid UTF-8')
+    .addOption(strictOption())
+    .addOption(uncheckedOption());
 }
 
 /** Reads the value, and converts it to UTF-8 if requested. */
@@ -55,7 +59,7 @@ export async function givenContent(
   options: ContentOptions,
   terminal: Terminal,
 ): Promise<GivenContent> {
-  const { secret, contentType, part, strict, encoding, file } = options;
+  const { secret, contentType, part, strict, unchecked, encoding, file } = options;
   if (encoding !== undefined && file === undefined && value !== '-')
     throw new CommandError('--encoding needs --file, or - for standard input', CommandExit.USAGE);
   const typed =
@@ -70,7 +74,7 @@ export async function givenContent(
     terminal.writeError(`warning: the value is also valid UTF-8; if it is not ${encoding}, omit --encoding`);
   if (secret && /^[^\n]+\n$/.test(Buffer.from(put).toString()))
     terminal.writeError('warning: the trailing newline is part of the secret; echo adds one, printf does not');
-  return { put, secret, contentType, part, strict, clearsOwnValues: part === 'own' && value === '' };
+  return { put, secret, contentType, part, strict, unchecked, isLiteral: isLiteral(value) };
 }
 
 /** Checks the value against the content type that the document will have. Without content, the change is a deletion. */
@@ -81,29 +85,48 @@ export async function changeOf(
   terminal: Terminal,
   risks?: Risks,
 ): Promise<PublishChange> {
-  if (content) return checkedChange(name, content, await stableVersion(config, name), terminal, risks);
+  if (content) return checkedChange(config, name, content, await stableVersion(config, name), terminal, risks);
   await risks?.checkDeletions([name]);
   return { name, delete: true };
 }
 
 export async function checkedChange(
+  config: ConfigClient,
   name: DocumentName,
-  { strict, clearsOwnValues, ...content }: GivenContent,
+  { strict, unchecked, isLiteral, ...content }: GivenContent,
   stable: ConfigDocument | undefined,
   terminal: Terminal,
   risks?: Risks,
 ): Promise<Extract<PublishChange, { put: unknown }>> {
   const defaultContentType = stable?.contentType ?? contentTypeFor(name.key);
-  const contentType = content.contentType ?? defaultContentType;
-  const value = { name: fullName(name), bytes: content.put, contentType, secret: content.secret || stable?.secret };
-  if (!clearsOwnValues) {
-    if (await checkValues([value], strict, terminal)) risks?.note();
-    // Other formats may be empty.
-    if (content.part === 'own' && Buffer.from(content.put).toString().trim() === '')
-      terminal.writeError(`warning: ${value.name}: the value is empty, which removes all own values`);
-  }
+  const given: NewValue = {
+    name: fullName(name),
+    bytes: content.put,
+    contentType: content.contentType ?? defaultContentType,
+    secret: content.secret || stable?.secret,
+    replaced: () => stableValue(config, name),
+    isLiteral,
+    isOwn: content.part === 'own' && stable?.layers !== undefined,
+  };
+  const put = unchecked ? given.bytes : await converted(given);
+  for (const conversion of conversionsOf(given.bytes, put)) terminal.writeError(`note: this ${conversion}`);
+  const clearsOwnValues = content.part === 'own' && isLiteral && put.length === 0;
+  if (!clearsOwnValues) await checkValues([{ ...given, bytes: put }], { strict, unchecked }, terminal);
   if (!stable) await risks?.checkNamespaces([name.namespace]);
-  return { name, ...content, defaultContentType };
+  return { name, ...content, put, defaultContentType };
+}
+
+/** Converts text by its byte order mark, unless the stable version has the same one. */
+async function converted({ bytes, contentType, replaced }: NewValue): Promise<Uint8Array> {
+  const mark = bomEncoding(bytes);
+  if (!mark || isBinaryType(contentType)) return bytes;
+  const before = await replaced();
+  return typeof before === 'object' && bomEncoding(before.bytes) === mark ? bytes : withoutByteOrderMark(bytes);
+}
+
+/** Returns true if the value is an argument, and does not come from a file or a pipe. */
+export function isLiteral(value: string | undefined): boolean {
+  return value !== undefined && value !== '-';
 }
 
 export async function bytesOf(

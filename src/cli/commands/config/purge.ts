@@ -7,6 +7,7 @@ import { counted } from '../../../terminal/output/table.js';
 import { type DocumentName, documentPrefix, duration } from '../../../terminal/parse.js';
 import { withClient } from '../../../terminal/session.js';
 import type { Terminal } from '../../../terminal/terminal.js';
+import { rejectTrailingSlash } from '../../unset-variable.js';
 
 interface Options {
   readonly olderThan?: number;
@@ -33,6 +34,8 @@ Examples:
     )
     .action(({ namespace, key }: DocumentName, { olderThan, dryRun = false, yes }: Options, command: Command) =>
       withClient(command, terminal, async ({ client, askAboutCluster, printResult }) => {
+        // Below a namespace, the slash is what tells a prefix from a document.
+        if (key === '') rejectTrailingSlash(command.args, 'the purge');
         const isFolder = key === '' || key.endsWith('/');
         const selection = { ...(isFolder ? { prefix: key } : { key }), olderThanMs: olderThan };
         const purge = (dryRun: boolean) => client.config.purge(namespace, { ...selection, dryRun });

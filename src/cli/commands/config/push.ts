@@ -13,7 +13,7 @@ import { CommandError, CommandExit } from '../../../terminal/exit-codes.js';
 import { encodingOption } from '../../../terminal/files/encoding-option.js';
 import { GitHead } from '../../../terminal/files/git-history.js';
 import { withoutEditorArtifacts } from '../../../terminal/files/saved-text.js';
-import { checkValues, strictOption, type Value } from '../../../terminal/files/syntax.js';
+import { checkValues, type NewValue, strictOption, uncheckedOption } from '../../../terminal/files/value-check.js';
 import { type Base, markSynced, writeBase } from '../../../terminal/folder/base.js';
 import {
   type Change,
@@ -40,6 +40,7 @@ import { type Session, withClient } from '../../../terminal/session.js';
 import type { Terminal } from '../../../terminal/terminal.js';
 import { isDenied } from '../../optional-read.js';
 import { Risks } from '../../risks.js';
+import { rejectTrailingSlash } from '../../unset-variable.js';
 import { addPublishOptions, type ChangeOptions, changeOptions, commitFor } from './change-options.js';
 import { printMergeWarnings } from './layering.js';
 import { checkTemporary } from './proposals/keep-temporary.js';
@@ -62,6 +63,7 @@ interface PushOptions extends ChangeOptions, CompareOptions, ProposalOptions, St
   readonly yes?: boolean;
   readonly diff?: boolean;
   readonly strict?: boolean;
+  readonly unchecked?: boolean;
 }
 
 interface Pushed extends Change, Differing {
@@ -79,6 +81,7 @@ export function pushCommand(terminal: Terminal): Command {
       'publish every file that differs, and with --delete delete every document without a file; also required to push to a different cluster or prefix than you pulled from',
     )
     .addOption(strictOption())
+    .addOption(uncheckedOption())
     .addOption(encodingOption('files that are not UTF-8').conflicts('verbatim'))
     .option('--verbatim', 'keep what editors add: byte order marks, UTF-16, CRLF and trailing newlines');
   command
@@ -91,7 +94,7 @@ export function pushCommand(terminal: Terminal): Command {
 The command first shows what would change. If any of those documents has changed in the cluster since the pull,
 nothing is published and the exit code is 4. A version from an earlier Git commit is no conflict. An unchanged file
 that differs from the cluster is listed, and with --strict is a conflict. Hidden files, editor backups and symlinks are skipped.
-Files that do not parse or are not UTF-8 cause a warning on standard error. With --strict, they stop the push.
+A file that "config put" would reject, because it does not parse, is not UTF-8 or is empty, stops the push.
 
 Examples:
   quorate config push conf --comment "raise limits"
@@ -105,6 +108,7 @@ Examples:
           'a push is either a release or a proposal; "quorate apply" can do both',
           CommandExit.USAGE,
         );
+      if (options.delete) rejectTrailingSlash(self.args.slice(1), '--delete');
       if (!existsSync(directory))
         throw new CommandError(
           `directory ${directory} does not exist: create it with "quorate config pull"`,
@@ -136,7 +140,7 @@ async function push(
   await session.announceCluster();
   if (!session.format) show(changes, options, terminal);
   rejectUnsafe(directory, pending, comparison, options);
-  await checkValues(pending.flatMap(valueToCheck), options.strict, terminal);
+  await checkValues(pending.flatMap(valueToCheck), options, terminal);
   const namesOf = (action: Pushed['action']) =>
     pending.filter((each) => each.action === action).map(({ name }) => documentName(name));
   const changed = pending.map(({ name }) => name);
@@ -358,8 +362,10 @@ async function publish(
   }
 }
 
-function valueToCheck({ name, document, value }: Pushed): Value[] {
-  return value ? [{ name, bytes: value, contentType: document?.contentType ?? '' }] : [];
+function valueToCheck({ name, document, value, part }: Pushed): NewValue[] {
+  const contentType = document?.contentType ?? '';
+  const replaced = async () => document && { bytes: document.value, contentType };
+  return value ? [{ name, bytes: value, contentType, replaced, isOwn: part === 'own' }] : [];
 }
 
 function publishChange({ name, document, value, part }: Pushed): PublishChange {

@@ -24,14 +24,14 @@ export function putCommand(terminal: Terminal): Command {
     .addHelpText(
       'after',
       `
-The value is stored byte for byte, unless you use --encoding or --to-utf8. A value that does not parse or is not
-UTF-8 causes a warning on standard error; --strict rejects it with exit code 4. In a terminal, you must confirm
-a value that does not parse, and a new namespace that looks like a typo of another.
+The value is stored byte for byte, except that text with a byte order mark is converted to UTF-8. The exit code
+is 4 if JSON, YAML, TOML, XML, properties or an env file do not parse or are not UTF-8, unless the stable version
+has the same defect. An empty file or pipe never replaces a value or makes a secret. --unchecked turns all this off.
 Put a value that starts with a dash after --: quorate config put prod/flags -- -v
 
 Examples:
   quorate config put prod/db/url postgres://db.internal/app
-  quorate config put prod/app.json --file app.json --strict --comment "raise limits"
+  quorate config put prod/app.json --file app.json --comment "raise limits"
   quorate config put prod/app.properties --file app.properties --encoding gbk
   jq .limits app.json | quorate config put prod/limits -
   quorate config put prod/db/password --secret
@@ -46,7 +46,7 @@ Examples:
         await checkTemporary(session, [name], options);
         const risks = new Risks(session, terminal);
         const stable = await stableVersion(client.config, name);
-        const change = await checkedChange(name, given, stable, terminal, risks);
+        const change = await checkedChange(client.config, name, given, stable, terminal, risks);
         await risks.confirm(`${isProposal(options) ? 'Propose' : 'Publish'} it anyway?`, options);
         if (isProposal(options)) return propose(session, [change], options);
         const { put, ...content } = change;

@@ -1,6 +1,7 @@
 /** Calls `quorate.v1.KeyService` with the client library's failover, deduplicated retries and resumable watches. */
 import type { Connection } from '../../../client/connection/connection.js';
 import type { RpcResponse } from '../../../client/connection/ring.js';
+import { reasonOf } from '../../../client/errors.js';
 import type { WatchOptions } from '../../../client/watch/events.js';
 import { ResumableWatch, type WatchEvent } from '../../../client/watch/resumable-watch.js';
 import { Watch } from '../../../client/watch/watch.js';
@@ -18,6 +19,7 @@ import {
   type RawKey,
 } from '../../../wire/proto/gen/quorate.js';
 import type { Method } from '../../../wire/proto/schema.js';
+import { isDenied } from '../../optional-read.js';
 
 export type KeySelection = { readonly key: Buffer } | { readonly prefix: Buffer };
 
@@ -35,6 +37,17 @@ export class KeyClient {
 
   get(key: Buffer): Promise<GetKeyResponse> {
     return this.call(keyService.get, { key });
+  }
+
+  /** Returns undefined if the key does not exist. */
+  async read(key: Buffer): Promise<Buffer | 'unreadable' | undefined> {
+    try {
+      return (await this.get(key)).key?.value;
+    } catch (error) {
+      if (reasonOf(error) === 'KEY_NOT_FOUND') return undefined;
+      if (isDenied(error)) return 'unreadable';
+      throw error;
+    }
   }
 
   page(request: ListKeysRequestIn): Promise<ListKeysResponse> {

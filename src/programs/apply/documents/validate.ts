@@ -6,13 +6,13 @@ import { QuorateError } from '../../../base/errors.js';
 import { keysOf } from '../../../base/formats/tree.js';
 import { limits } from '../../../base/limits.js';
 import { decodeTextFile } from '../../../base/system/text-file.js';
-import { likelyMistakes, valueProblems } from '../../../terminal/files/syntax.js';
+import { formatToCheck, likelyMistakes, syntaxProblem, valueProblems } from '../../../terminal/files/syntax.js';
 import { namespaceOf } from '../kinds/names.js';
 import { namespaceKind } from '../kinds/namespace.js';
 import { schemaKind } from '../kinds/schema.js';
 import type { SourceLocation } from '../problems.js';
 import { YamlFile } from '../yaml-file.js';
-import type { DocumentChange } from './compare.js';
+import { type DocumentChange, ownContent } from './compare.js';
 import type { DocumentContext } from './context.js';
 import { layersOf } from './stored.js';
 
@@ -40,7 +40,7 @@ export async function validateDocuments(context: DocumentContext): Promise<void>
   problems.throwIfAny();
 }
 
-async function checkSyntax(context: DocumentContext, { name, desired }: DocumentChange): Promise<void> {
+async function checkSyntax(context: DocumentContext, { name, current, desired }: DocumentChange): Promise<void> {
   const { directory, problems, warnings } = context;
   const declared = directory.documents.get(name);
   if (!desired?.value || !declared || declared.spec.verbatim) return;
@@ -48,7 +48,14 @@ async function checkSyntax(context: DocumentContext, { name, desired }: Document
   if (layers.length > 0 && decodeTextFile(bytes).text.trim() === '') return;
   const value = { name, bytes, contentType };
   warnings.push(...(await likelyMistakes(value)).map((mistake) => `${name}: ${mistake}`));
+  // Env files come in dialects, and one that the document already uses needs no "verbatim".
+  const isDialect =
+    formatToCheck(value) === 'env' &&
+    current !== undefined &&
+    (await syntaxProblem({ ...value, bytes: await ownContent(context.stored, current) }, false)) !== undefined;
+  const excused = isDialect ? await syntaxProblem(value, !secret) : undefined;
   for (const problem of await valueProblems(value, !secret)) {
+    if (problem === excused) continue;
     const location = declared.file ? { file: declared.file.path, line: lineIn(problem) } : declared.location();
     const message = problem
       .replace('--encoding converts it', 'save it as UTF-8')

@@ -32,7 +32,7 @@ export function withArchiveOptions(command: Command): Command {
       patterns,
     )
     .option('--no-secret', 'from a zip: do not encrypt any documents')
-    .option('--force', 'from a zip: overwrite documents that have a different value')
+    .option('--force', 'from a file or a zip: overwrite keys and documents that have a different value')
     .option('--dry-run', 'from a zip: show what would change, without publishing')
     .option('--yes', 'from a zip: skip the confirmation prompt');
 }

@@ -15,6 +15,7 @@ import { type DocumentName, documentName, documentPrefix, positive } from '../..
 import type { Session } from '../../../../terminal/session.js';
 import type { Terminal } from '../../../../terminal/terminal.js';
 import { Risks } from '../../../risks.js';
+import { rejectTrailingSlash } from '../../../unset-variable.js';
 import { reportAdoption, waitOption } from '../adoption-text.js';
 import { addPublishOptions, type ChangeOptions, changeOptions } from '../change-options.js';
 import { printMergeWarnings } from '../layering.js';
@@ -91,6 +92,7 @@ Examples:
     )
     .action((source: DocumentName, target: DocumentName, keys: string[], options: Options, self: Command) => {
       const selection = selectionOf(source, target, keys, options.sourceContext);
+      if (options.delete) rejectTrailingSlash(keys.length > 0 ? keys : self.args, '--delete');
       if (options.path && (selection.patterns.length !== 1 || /[*/]$/.test(selection.patterns.join())))
         throw new CommandError('--path needs the key of exactly one document', CommandExit.USAGE);
       if (options.wait !== undefined && isRelease(options))

@@ -42,7 +42,11 @@ export function addStepOptions(command: Command): Command {
       'choose only consumers with a matching label, zone, version or instance (repeatable)',
       conditions,
     )
-    .option('--by <label>', 'select consumers in groups that share this label, or the same zone, version or instance')
+    .option(
+      '--by <label>',
+      'select consumers in groups that share this label, or the same zone, version or instance',
+      label,
+    )
     .option(
       '--condition <promql>',
       "roll back unless this PromQL query meets its threshold, as in 'max(queue_length) < 100' (repeatable)",
@@ -129,6 +133,11 @@ export function rethrowWithFlagNames(error: unknown): never {
   if (!(error instanceof QuorateError)) throw error;
   const message = flagNames.reduce((text, [field, flag]) => text.replace(field, flag), error.message);
   throw message === error.message ? error : new QuorateError(error.reason, message, error.metadata);
+}
+
+function label(text: string): string {
+  if (text === '') throw new InvalidArgumentError('Expected a label, such as zone.');
+  return text;
 }
 
 function parseSteps(text: string, previous: readonly ReleaseStep[] = []): ReleaseStep[] {
