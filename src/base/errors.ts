@@ -254,7 +254,8 @@ export const reasons = {
    */
   UNDO_BLOCKED: Code.FAILED_PRECONDITION,
   /**
-   * Something has changed again since the change that is to be undone, or since the preview.
+   * Something has changed again since the change that is to be undone, or since the preview. Or a rollback without
+   * a target would undo an undo from the last hour: name the version to force it.
    * @action Preview the undo again. `force` discards the later changes too, and skips the trial of changed
    * health checks and the minimum of usable instances.
    */

@@ -1,6 +1,7 @@
 /** The common part of `config rollback` and `undo`: preview, confirm, and carry out exactly what was shown. */
 
 import type { Command } from 'commander';
+import { QuorateError } from '../base/errors.js';
 import type { Undone, UndoOptions, UndoPlan, UndoStep } from '../client/index.js';
 import { confirmed } from '../terminal/auth/prompts.js';
 import { CommandError, CommandExit } from '../terminal/exit-codes.js';
@@ -21,10 +22,14 @@ export interface UndoFlags {
   readonly override?: string | undefined;
   /** Set if the user has chosen to undo only part of a change. */
   readonly only?: boolean | undefined;
+  /** Set if the undo covers the whole change, although the user has named only one entry. */
+  readonly widens?: boolean;
   /** Skips the confirmation. */
   readonly yes?: boolean | undefined;
   /** True for an undo that needs a confirmation even if nothing looks risky, such as that of a namespace. */
   readonly isWide?: boolean;
+  /** Returns the reason to reject the previewed undo, if there is one. */
+  readonly objection?: (preview: UndoPlan) => string | undefined;
   readonly author?: string | undefined;
   readonly comment?: string | undefined;
   readonly commit?: string | undefined;
@@ -46,16 +51,20 @@ export async function runUndo(send: Send, flags: UndoFlags, session: Session, te
   const { format, printResult } = session;
   const { dryRun, partial, force, override, comment, commit } = flags;
   const preview = await send({ dryRun: true, override });
+  const objection = flags.objection?.(preview);
+  if (objection && !dryRun) throw new QuorateError('UNDO_CONFLICT', escapeControls(objection));
+  const isWidened = flags.widens && Boolean(preview.restOfChange);
+  if (isWidened && !format) terminal.write('this entry is part of a larger change; --only undoes just the entry\n');
   if (!format) await show(preview, flags, session, terminal);
   for (const warning of preview.warnings) terminal.writeError(`warning: ${escapeControls(warning)}`);
   if (preview.steps.length === 0) return printResult(preview, () => nothingText(preview));
-  const isRefused =
-    preview.revisions === 0 || preview.steps.some((step) => (step.blocked ? !partial : step.changedSince && !force));
+  const isRefused = wouldBeRefused(preview, flags);
   const risks = new Risks(session, terminal);
   const taken = preview.steps.filter(({ blocked }) => !blocked);
-  if (taken.some(isRisky) || (splitsChange(preview) && !flags.only)) risks.note();
+  if (taken.some(isRisky) || (splitsChange(preview) && !flags.only) || isWidened) risks.note();
   const deletions = taken.filter(({ kind, action }) => kind === 'document' && action === 'delete');
   await risks.checkDeletions(deletions.map(({ namespace, name }) => ({ namespace, key: name })));
+  if (objection) return printResult(preview, () => `dry run: the undo would be refused: ${escapeControls(objection)}`);
   if (dryRun) {
     const outcome = isRefused ? `would be refused${remedyOf(preview, flags)}` : `would make ${extentText(preview)}`;
     return printResult(preview, () => `dry run: the undo ${outcome}`);
@@ -74,6 +83,10 @@ export async function runUndo(send: Send, flags: UndoFlags, session: Session, te
     () => `undone at revision ${revision}: ${extentText(preview)}`,
   );
   reportAdoption(uptake, format, terminal);
+}
+
+export function wouldBeRefused({ revisions, steps }: UndoPlan, { partial, force }: UndoFlags): boolean {
+  return revisions === 0 || steps.some((step) => (step.blocked ? !partial : step.changedSince && !force));
 }
 
 /** A rollback to a time also lists unrelated entries in `left`. */

@@ -1,14 +1,19 @@
 import { type Command, Option } from 'commander';
+import { QuorateError } from '../../base/errors.js';
+import { printableShellWord } from '../../base/text/shell-word.js';
+import type { UndoOptions, UndoPlan } from '../../client/index.js';
 import { callCommand } from '../../terminal/call.js';
 import { positive } from '../../terminal/parse.js';
 import { type Session, withClient } from '../../terminal/session.js';
 import type { Terminal } from '../../terminal/terminal.js';
-import { isAttended, yesOption } from '../risks.js';
-import { addPreviewOptions, runUndo, type UndoFlags } from '../undo-flow.js';
+import { yesOption } from '../risks.js';
+import { addPreviewOptions, runUndo, type UndoFlags, wouldBeRefused } from '../undo-flow.js';
 import { waitOption } from './config/adoption-text.js';
 import { addAuthorOptions } from './config/change-options.js';
 
 type Options = UndoFlags & { readonly whole?: boolean };
+
+const rejections: readonly string[] = ['UNDO_BLOCKED', 'UNDO_CONFLICT', 'PERMISSION_DENIED'];
 
 export function undoCommand(terminal: Terminal): Command {
   const command = callCommand('undo', 'undo a change of the timeline').argument(
@@ -17,8 +22,8 @@ export function undoCommand(terminal: Terminal): Command {
     positive,
   );
   return addAuthorOptions(addPreviewOptions(command))
-    .option('--whole', 'undo all entries of the same publication, push or apply (the default in a terminal)')
-    .addOption(new Option('--only', 'undo only this entry (the default in scripts and with --yes)').conflicts('whole'))
+    .option('--whole', 'undo all entries of the same publication, push or apply (the default)')
+    .addOption(new Option('--only', 'undo only this entry').conflicts('whole'))
     .option(
       '--force',
       "discard a later change too, and skip the trial of changed health checks and the service's minimum of usable instances",
@@ -37,20 +42,24 @@ Examples:
   quorate undo 4711 --comment "checkout fails with this limit"`,
     )
     .action((id: number, options: Options, self: Command) =>
-      withClient(self, terminal, async (session) => {
-        // A script can run in a terminal too, so an undo is widened only if a person will confirm it.
-        const canAsk = !options.yes && isAttended(session, terminal);
-        const isWidened = canAsk && !options.whole && !options.only && (await isPart(id, session));
-        if (isWidened) terminal.write(`entry ${id} is part of a larger change; --only undoes just this entry\n`);
-        const whole = options.whole || isWidened;
-        const flags = { ...options, isWide: isWidened };
-        await runUndo((undo) => session.client.changes.undo(id, { ...undo, whole }), flags, session, terminal);
+      withClient(self, terminal, (session) => {
+        const send = (undo: UndoOptions, preview?: UndoPlan) =>
+          session.client.changes.undo(id, { ...undo, whole: !options.only }).catch(async (error: unknown) => {
+            const isBlocked = preview?.restOfChange && !options.only && wouldBeRefused(preview, options);
+            throw isBlocked ? await withOnlyCommand(error, id, options, session) : error;
+          });
+        return runUndo(send, { ...options, widens: !options.whole && !options.only }, session, terminal);
       }),
     );
 }
 
-/** Returns true if undoing only the entry would leave others of the same change that could be undone. */
-async function isPart(id: number, { client }: Session): Promise<boolean> {
-  const { left = [] } = await client.changes.undo(id, { dryRun: true });
-  return left.some(({ undoable }) => undoable);
+/** Adds the command that undoes just the entry, if that would pass. */
+async function withOnlyCommand(error: unknown, id: number, options: Options, { client }: Session): Promise<unknown> {
+  if (!(error instanceof QuorateError) || !rejections.includes(error.reason)) return error;
+  const { force, override } = options;
+  const alone = await client.changes.undo(id, { dryRun: true, override }).catch(() => undefined);
+  if (!alone || wouldBeRefused(alone, { force })) return error;
+  const flags = `${force ? ' --force' : ''}${override ? ` --override ${printableShellWord(override)}` : ''}`;
+  const advice = `"quorate undo ${id} --only${flags}" undoes just this entry`;
+  return new QuorateError(error.reason, `${error.message}; ${advice}`, error.metadata);
 }

@@ -1,4 +1,5 @@
 /** `quorate.v1.UndoService`. */
+
 import { QuorateError } from '../../base/errors.js';
 import { limits } from '../../base/limits.js';
 import { formatInstant, parsePastInstant } from '../../base/text/instant.js';
@@ -23,6 +24,7 @@ import { requireEntry } from '../../server/changes/visibility.js';
 import type { Handlers } from '../../server/grpc/handlers.js';
 import type { CheckRunner } from '../../server/registry/check-change.js';
 import { planEntry } from '../../server/undo/entry.js';
+import { asFirstRollback } from '../../server/undo/last-change.js';
 import { carryOut, checkConsent, tokenOf } from '../../server/undo/plan.js';
 import { planRollback } from '../../server/undo/rollback.js';
 import { type Targets, targetsAt, targetsOfLastChange, targetsOfVersion } from '../../server/undo/targets.js';
@@ -80,7 +82,9 @@ export function onUndoDocuments(request: UndoDocumentsRequest, call: UndoCall, c
   );
   serve(call, undo, async () => {
     const targets = await targetsOf(call, request, toMs);
-    const plan = await planRollback(call, request, targets, { ...undo, whole, checks }, toMs);
+    const planned = await planRollback(call, request, targets, { ...undo, whole, checks }, toMs);
+    const hasTarget = toMs !== undefined || request.toVersion > 0;
+    const plan = hasTarget || undo.dryRun ? planned : asFirstRollback(call, request, planned);
     return { ...plan, comment: toMs === undefined ? '' : `rolled back to ${formatInstant(toMs)}`, toMs };
   });
 }

@@ -153,6 +153,7 @@ async function rest(session: Session): Promise<void> {
   for (const line of [
     'changes --namespace frozen',
     'undo {published} --yes',
+    'config put mall/limit 4',
     'config rollback mall/limit',
     'config freeze mall --until +1h --reason sale',
     'config unfreeze mall',

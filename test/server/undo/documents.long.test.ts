@@ -84,7 +84,7 @@ it('previews and undoes changes, creations, deletions, secrets and releases unde
 });
 
 it('without a target, undoes the last change of a document', async () => {
-  const { config, command } = await startMember();
+  const { config, command, replica } = await startMember();
   const undone = async () => [(await command('config rollback prod/a')).code, (await config.get('prod/a'))?.text()];
   await config.put('prod/a', '1');
   expect(await undone()).toEqual([3, '1']);
@@ -92,6 +92,8 @@ it('without a target, undoes the last change of a document', async () => {
   for (const value of ['2', '2']) await config.put('prod/a', value);
   await config.release('prod/a', 'open', manual);
   expect(await undone()).toEqual([0, '2']);
+  expect(await undone()).toEqual([4, '2']);
+  replica.advance(3_601_000);
   expect(await undone()).toEqual([0, '1']);
   await config.delete('prod/a');
   expect(await undone()).toEqual([0, '1']);

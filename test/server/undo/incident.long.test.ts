@@ -24,22 +24,6 @@ async function start() {
   };
 }
 
-it.each([
-  ['a terminal', '', true, 'old'],
-  ['a terminal', ' --only', true, 'new'],
-  ['a terminal', ' --json', true, 'new'],
-  ['a terminal', ' --yes', true, 'new'],
-  ['a script', '', false, 'new'],
-  ['a script', ' --whole', false, 'old'],
-])('undoes documents that were published together in %s%s', async (_where, flags, interactive, user) => {
-  const { command, replica, values, idOf, publishPair } = await start();
-  await publishPair();
-  const { revision } = replica.machine;
-  const { code, errors } = await command(`undo ${await idOf('host')}${flags}`, 'y', interactive);
-  expect([code, await values(), replica.machine.revision]).toEqual([0, { host: 'old', user }, revision + 1]);
-  expect(/warning: .*prod\/user.*--whole/.test(errors)).toBe(user === 'new');
-});
-
 it('asks before it undoes the whole change, and reveals no part that the caller may not read', async () => {
   const { inTerminal, userWith, values, idOf, publishPair } = await start();
   await publishPair();
@@ -178,24 +162,21 @@ it('undoes a run of apply, with its schema, policies and service settings', asyn
   expect((await command(`plan ${directory}`)).output).toMatch(/no changes/i);
 });
 
-it.each(['', ' --to 2', ' --to TIME'])(
-  'names the author of a recent rollback before "config rollback%s"',
-  async (to) => {
-    const { config, command, inTerminal, replica, values, moment } = await start();
-    for (const value of ['good', 'bad']) await config.put('prod/a', value);
-    const line = `config rollback prod/a${to.replace('TIME', moment().toISOString())}`;
-    expect((await inTerminal('config rollback prod/a --author ann', 'n')).code).toBe(0);
-    const errors = expect.stringMatching(/warning: prod\/a: version 3 is already a rollback .*ann/);
-    expect(await inTerminal(line, 'n')).toMatchObject({ code: 1, errors });
-    expect(await values()).toEqual({ a: 'good' });
-    expect(await command(`${line} --json`)).toMatchObject({ code: 0, errors });
-    expect(await values()).toEqual({ a: 'bad' });
-    replica.advance(3_601_000);
-    expect((await inTerminal('config rollback prod/a', 'n')).code).toBe(0);
-  },
-);
+it.each([' --to 2', ' --to TIME'])('names the author of a recent rollback before "config rollback%s"', async (to) => {
+  const { config, command, inTerminal, replica, values, moment } = await start();
+  for (const value of ['good', 'bad']) await config.put('prod/a', value);
+  const line = `config rollback prod/a${to.replace('TIME', moment().toISOString())}`;
+  expect((await inTerminal('config rollback prod/a --author ann', 'n')).code).toBe(0);
+  const errors = expect.stringMatching(/warning: prod\/a: version 3 is already a rollback .*ann/);
+  expect(await inTerminal(line, 'n')).toMatchObject({ code: 1, errors });
+  expect(await values()).toEqual({ a: 'good' });
+  expect(await command(`${line} --json`)).toMatchObject({ code: 0, errors });
+  expect(await values()).toEqual({ a: 'bad' });
+  replica.advance(3_601_000);
+  expect((await inTerminal('config rollback prod/a', 'n')).code).toBe(0);
+});
 
-it('also asks if the first rollback aborted a release, deleted the document, or was published again', async () => {
+it('rejects a second rollback also if the first aborted a release, deleted the document, or was published again', async () => {
   const { config, command, inTerminal, idOf } = await start();
   for (const value of ['older', 'good']) await config.put('prod/a', value);
   await config.release('prod/a', 'bad', manual);
@@ -207,7 +188,7 @@ it('also asks if the first rollback aborted a release, deleted the document, or 
   await config.put('prod/c', 'good');
   for (const key of ['a', 'b', 'c'])
     expect(await inTerminal(`config rollback prod/${key}`, 'n')).toMatchObject({
-      code: 1,
+      code: 4,
       errors: expect.stringContaining('as ann'),
     });
   await config.delete('prod/a');

@@ -1,6 +1,6 @@
 import { Argument, type Command } from 'commander';
 import { ownerWarning } from '../../../base/documents/provenance.js';
-import { recentRollbackText } from '../../../base/documents/recent-rollback.js';
+import { recentRollbackText, repeatedRollback } from '../../../base/documents/recent-rollback.js';
 import { formatInstant, relateInstant } from '../../../base/text/instant.js';
 import { wallNow } from '../../../base/wall-clock.js';
 import type { UndoOptions, UndoPlan } from '../../../client/index.js';
@@ -38,9 +38,9 @@ export function rollbackCommand(terminal: Terminal): Command {
       `
 A rollback publishes the earlier content as new versions, and works during a freeze. With a time, it also deletes
 the documents that were created since, recreates those that were deleted, and aborts the releases that were started.
-Without --to, it aborts the document's open release if there is one. A time from "quorate config history" selects
-that version. In a terminal, it asks before it deletes a document, replaces a rollback from the last hour, or
-undoes only part of a change.
+Without --to, it aborts the document's open release if there is one, and exits with 4 if the last change was itself
+an undo from the last hour. A time from "quorate config history" selects that version. In a terminal, it asks before
+it deletes a document, replaces a rollback from the last hour, or undoes only part of a change.
 
 Examples:
   quorate config rollback prod/db/url
@@ -87,7 +87,10 @@ function withPreview(
       terminal.write(`back to ${formatInstant(plan.toMs)} (${relateInstant(plan.toMs, Date.now())}):\n`);
     return plan;
   };
-  return runUndo(send, { ...options, force: options.replace, isWide: isFolder }, session, terminal);
+  // Members of 0.11.0 do not reject this themselves.
+  const objection = ({ steps }: UndoPlan) =>
+    options.to === undefined ? repeatedRollback({ namespace, key }, steps) : undefined;
+  return runUndo(send, { ...options, force: options.replace, isWide: isFolder, objection }, session, terminal);
 }
 
 /** Asks the planner what the rollback would do. If the cluster or the caller cannot, the history tells part of it. */
