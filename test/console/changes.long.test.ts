@@ -67,7 +67,7 @@ describeInBrowser('the timeline in the console', (visit) => {
     // Pause live updates: the event stream opens with a reset, which would refresh the preview if it came late.
     await press(page, /^Live/);
     await undo(page, 'quick fix');
-    await sees(dialog, 'Git will overwrite this');
+    await sees(dialog, 'so revert it in Git');
     await sees(dialog.locator('.diff .now'), 'from git');
     await expectAccessible(page);
 

@@ -37,7 +37,7 @@ export function byline({ author, user }: { readonly author: string } & Pick<Prov
   return user && author && author !== user ? `${user} (as ${author})` : user || author;
 }
 
-/** Warns that a rollback will not last. */
+/** Warns that the directory still has what was rolled back. */
 export function ownerWarning(directory: string): string {
-  return `Git will overwrite this: the directory "${directory}" manages it, so revert it there before the next "quorate apply"`;
+  return `the directory "${directory}" manages this, so revert it in Git before the next "quorate apply"`;
 }

@@ -19,3 +19,8 @@ export function temporaryDocuments({ state, why, changes }: Proposal): string[] 
   if (state !== 'TEMPORARY' || why.startsWith(REVERT_CANCELED)) return [];
   return changes.filter(({ derived }) => !derived).map(({ namespace, key }) => `${namespace}/${key}`);
 }
+
+/** Returns true if the version is the revert of a temporary change. Its comment is replicated state, so it never varies. */
+export function endsTemporaryChange({ comment }: { readonly comment: string }): boolean {
+  return /^proposal \d+ has ended(?::|$)/.test(comment);
+}

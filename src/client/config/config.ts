@@ -88,7 +88,7 @@ export interface Redacted extends Published {
 
 /** The result of `config.rollback`. */
 export interface RolledBack extends Published {
-  /** The directory that manages the document with `quorate apply`. Its next apply overwrites the rollback. */
+  /** The directory that manages the document with `quorate apply`. Make the rollback there too. */
   readonly directory?: string;
 }
 

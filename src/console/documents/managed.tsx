@@ -15,8 +15,8 @@ export function ManagedNotice({ name }: { name: DocumentName }) {
   if (!directory) return null;
   return (
     <Notice tone="warn" title="Managed in Git">
-      The directory <code>{directory}</code> manages {fullName(name)}. The next <code>quorate apply</code> will undo a
-      change that you make here, unless you also make it in Git.
+      The directory <code>{directory}</code> manages {fullName(name)}. Make your change in Git too, or the next{' '}
+      <code>quorate apply</code> stops or overwrites it.
     </Notice>
   );
 }

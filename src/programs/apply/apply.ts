@@ -97,7 +97,7 @@ export class Apply {
 
   /** Returns the releases and proposals to wait for, with the plan that needs them. If there are none, it plans again. */
   private async round(preview: Plan, accept: (plan: Plan) => void): Promise<{ plan: Plan; waiting: Pending[] }> {
-    const { checkout, takeOver } = this.options;
+    const { checkout, takeOver, overwrite } = this.options;
     const { steps, claims, disowns, unrecorded, settles, lastCommit } = preview;
     if ([steps, claims, disowns, unrecorded].flat().length === 0 && !settles && !checkout.newerThan(lastCommit)) {
       accept(preview);
@@ -106,6 +106,8 @@ export class Apply {
     return this.locked(async (lock) => {
       const plan = await this.plan();
       accept(plan);
+      // A second attempt must not stop at the documents that this one adopts, but needs --overwrite again.
+      if (plan.settles && !overwrite) await lock.settle(plan.settles);
       // Both come first: after an interruption, an older commit must stay out, and nothing may be left without an owner.
       const commit = checkout.newerThan(plan.lastCommit);
       if (commit) await lock.record(commit);
@@ -117,7 +119,7 @@ export class Apply {
         waiting.push(...(await this.runPhase(steps, lock)));
       }
       if (plan.unrecorded.length > 0) await lock.claim(await asStored(await Cluster.of(this.session), plan.unrecorded));
-      if (plan.settles) await lock.settle(plan.settles);
+      if (plan.settles && overwrite) await lock.settle(plan.settles);
       const after = plan.steps.length > 0 && waiting.length === 0 ? await this.plan() : plan;
       await lock.disown(after.disowns);
       return { plan: after, waiting };

@@ -52,7 +52,7 @@ export const header = {
   onDrift: z
     .enum(['overwrite', 'stop'])
     .optional()
-    .describe('What an apply does if it would undo a change that someone else has made. Default: overwrite.'),
+    .describe('What an apply does if it would undo a change that someone else has made. Default: stop.'),
 };
 
 export function manifestJsonSchema(): string {

@@ -18,7 +18,8 @@ export function directoryCommand(name: string, description: string): Command {
       new Option('--disown', 'stop owning the resources that are no longer declared, and keep them').conflicts('prune'),
     )
     .option('--take-over', 'claim the resources, or the name, of another directory')
-    .option('--overwrite', "undo other people's changes, even if the manifest has onDrift: stop")
+    .option('--overwrite', "undo other people's changes instead of stopping")
+    .option('--keep-temporary', 'overwrite part of a temporary change, whose other documents are then never reverted')
     .option('--replace', "abort other people's canary releases of the directory's documents")
     .option('--again', 'allow content that canary analysis has already rolled back')
     .addOption(tolerateOption())

@@ -38,7 +38,9 @@ export function withDrift(
     return { ...change, notes: [driftNote, ...change.notes] };
   });
   const changed = new Map(changes.map((each) => [idOf(each), each]));
-  const unrecorded = directory.resources().filter((each) => {
+  // A pruned resource stays owned while a release is pending, and its absence is then the directory's own doing.
+  const pruned = own.filter((each) => changed.get(idOf(each))?.action === 'delete');
+  const unrecorded = [...directory.resources(), ...pruned].filter((each) => {
     const change = changed.get(idOf(each));
     return each.kind !== 'document' && (change ? !change.deferred : differs(idOf(each)));
   });

@@ -20,6 +20,7 @@ const optionsSchema = z.object({
   disown: flag,
   takeOver: flag,
   overwrite: flag,
+  keepTemporary: flag,
   replace: flag,
   again: flag,
   tolerate: z.array(z.string()).optional(),

@@ -483,7 +483,7 @@ export const routes = {
   'POST /rollback/{namespace}/{key...}': route(
     'Roll back a document by republishing an older version',
     { toVersion: count, ...publishing },
-    Published.extend({ directory: text.describe('The directory whose next `quorate apply` overwrites the rollback.') }),
+    Published.extend({ directory: text.describe('The directory that manages the document with `quorate apply`.') }),
   ),
   'POST /change-log/{id}/undo': route(
     'Undo an entry of the timeline',

@@ -35,7 +35,7 @@ export const UndoStep = z
     summary: z.string(),
     blocked: text.describe('Why the step is impossible.'),
     changedSince: text.describe('The later change that the step would discard too.'),
-    directory: text.describe('The directory whose next `quorate apply` overwrites the undo.'),
+    directory: text.describe('The directory that manages this with `quorate apply`.'),
     warnings: z.array(z.string()).readonly(),
     recentRollback: text.describe('Set if it was rolled back or undone within the last hour. It says by whom.'),
     fromText: text.describe("A schema's current text."),

@@ -19,7 +19,7 @@ export interface UndoStep {
   readonly blocked?: string | undefined;
   /** The later change that the step would discard too. */
   readonly changedSince?: string | undefined;
-  /** The directory that manages this with `quorate apply`. Its next apply overwrites the undo. */
+  /** The directory that manages this with `quorate apply`. Make the undo there too. */
   readonly directory?: string | undefined;
   readonly warnings: readonly string[];
   /** Set if it was rolled back or undone within the last hour. It says by whom. */

@@ -35,7 +35,6 @@ export class Pipeline {
     this.repository.commit({
       'shop/quorate.yaml': [
         `name: ${namespace}`,
-        'onDrift: stop',
         'documents:',
         `  ${namespace}/web/app.json: {layers: [${namespace}/defaults.json]}`,
         `  ${namespace}/db/password: {secret: {env: DB_PASSWORD}}`,

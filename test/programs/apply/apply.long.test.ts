@@ -34,7 +34,7 @@ describe('plan and apply', () => {
       DIFFERENT,
       [{ kind: 'document', name: 'prod/b', action: 'update', diff: ['@@ -1 +1 @@', '-edited', '+one'] }],
     ]);
-    await site.converge();
+    await site.converge('--overwrite');
     expect(await site.quorate('plan elsewhere')).toMatchObject(failure(2, 'quorate.yaml does not exist'));
   });
 
@@ -131,7 +131,7 @@ describe('plan and apply', () => {
   ])('reject a saved plan: %s', async (reason, change) => {
     await site.converge();
     write({ ...manifest('roles: {web: {grants: [metrics]}}'), 'documents/prod/b': 'two' });
-    await site.quorate('plan shop --out plan.json');
+    await site.quorate('plan shop --out plan.json --overwrite');
     await change();
     expect(await site.unchanged('apply shop --plan plan.json')).toMatchObject(failure(4, reason));
   });

@@ -223,7 +223,7 @@ describe('a release policy', () => {
     await site.config.proposals.propose([{ name: 'prod/b', put: 'hotfix' }], { override: 'incident' });
     await site.config.releases.promote(release);
     expect([await following, await site.text('prod/b')]).toMatchObject([
-      failure(DIFFERENT, 'update document prod/b'),
+      failure(4, 'prod/b: applying overwrites the edit'),
       'hotfix',
     ]);
   });

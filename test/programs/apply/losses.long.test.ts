@@ -1,11 +1,15 @@
 /** Ways in which an apply could lose someone's work, and exit with 0. */
+
 import { execFileSync } from 'node:child_process';
 import { cpSync, rmSync } from 'node:fs';
 import path from 'node:path';
-import { beforeEach, describe, expect, it } from 'vitest';
+import { beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { repositoryOf } from '../../../src/programs/apply/checkout.js';
 import { FakeTerminal } from '../../cli/fake-terminal.js';
 import { Repository } from '../../cli/repository.js';
+import { TestCluster } from '../../support/cluster.js';
+import { quorate } from '../../support/command.js';
+import { restoreInPlace, saveBackup } from '../../support/restore.js';
 import { until } from '../../support/until.js';
 import { DIFFERENT, failure, inEmptyFolder, manifest, startSite, write } from './fixture.js';
 
@@ -118,7 +122,7 @@ describe('an emergency change', () => {
   const stopped = (text: string) => failure(4, new RegExp(`${text}.*--overwrite`));
 
   it('is named when an apply overwrites it', async () => {
-    await start();
+    await start('onDrift: overwrite');
     await site.config.put('prod/a', 'fix', { author: 'ann', comment: 'incident 88' });
     expect((await site.converge()).output).toMatch(/prod\/a .*overwrites the edit by root \(as ann\) at .*incident 88/);
     write({ 'documents/prod/a': '3' });
@@ -129,11 +133,11 @@ describe('an emergency change', () => {
     ['edit', 'config put prod/a fix'],
     ['rollback', 'config rollback prod/a --to 1'],
     ['deletion', 'config delete prod/a'],
-  ])('stops a directory that asks for it: %s', async (kind, command) => {
-    await start('onDrift: stop');
+  ])('stops an apply: %s', async (kind, command) => {
+    await start();
     expect((await site.quorate(command)).code).toBe(0);
     expect(await site.unchanged('apply shop')).toMatchObject(stopped(`overwrites the ${kind} by root`));
-    expect(await site.unchanged('plan shop')).toMatchObject(failure(DIFFERENT, 'onDrift is "stop"'));
+    expect(await site.unchanged('plan shop')).toMatchObject(failure(DIFFERENT, '--overwrite'));
     await site.converge('--overwrite');
     expect(await site.text('prod/a')).toBe('2');
   });
@@ -167,7 +171,6 @@ describe('an emergency change', () => {
   it('can be to any other resource', async () => {
     const withGrants = (...grants: string[]) =>
       manifest(
-        'onDrift: stop',
         `roles: {web: {grants: [${grants}]}}`,
         'users: {ann: {roles: [web]}}',
         'services: {prod/web: {policy: pick_first}}',
@@ -186,7 +189,7 @@ describe('an emergency change', () => {
   });
 
   it('can be the abort of a release', async () => {
-    write({ ...manifest('onDrift: stop', 'policies: {prod/*: {steps: [{count: 1}]}}'), 'documents/prod/a': '1' });
+    write({ ...manifest('policies: {prod/*: {steps: [{count: 1}]}}'), 'documents/prod/a': '1' });
     await site.converge();
     // The directory's own aborts do not count.
     for (const [a, code] of [
@@ -202,6 +205,20 @@ describe('an emergency change', () => {
     write({ 'documents/prod/a': '3' });
     expect((await site.quorate('apply shop')).code).toBe(DIFFERENT);
   });
+});
+
+it('applies the latest commit after a restore', async () => {
+  const cluster = await TestCluster.start({ members: 1 });
+  onTestFinished(() => cluster.stop());
+  const apply = (n: number) => {
+    write({ ...manifest(`services: {prod/web: {minUsable: ${n}}}`), 'documents/prod/a': `${n}` });
+    return quorate(cluster, 'apply', path.resolve('shop'));
+  };
+  await apply(1);
+  await saveBackup(cluster, path.resolve('backup'));
+  await apply(2);
+  await restoreInPlace(cluster, path.resolve('backup'));
+  expect(await apply(2)).toMatchObject({ code: 0, output: expect.stringContaining('2 to update') });
 });
 
 it('deletes a moved document only after the new one is approved', async () => {

@@ -62,7 +62,7 @@ it.each([{ reason: ' ' }, { until: '' }, { until: '2001-01-01T00:00Z' }, { until
   },
 );
 
-it('stops an apply before its first change, survives one, and a rollback warns that Git will overwrite it', async () => {
+it('stops an apply before its first change, survives one, and a rollback names the directory', async () => {
   inEmptyFolder();
   const site = await startSite();
   write({ ...manifest('policies:', "  'prod/*': {protectInUse: true}"), 'documents/prod/a': '1' });
@@ -74,8 +74,6 @@ it('stops an apply before its first change, survives one, and a rollback warns t
   expect(await site.unchanged('apply shop --prune --yes')).toMatchObject(failure(4, 'incident 7'));
   await site.converge('--prune --override fire');
   expect(await site.config.policies.freezes()).toHaveLength(1);
-  expect((await site.quorate('config rollback prod/a')).output).toContain(
-    'Git will overwrite this: the directory "shop"',
-  );
-  expect((await site.quorate('config rollback prod/a --to 2')).errors).toContain('Git will overwrite this');
+  expect((await site.quorate('config rollback prod/a')).output).toContain('the directory "shop" manages this');
+  expect((await site.quorate('config rollback prod/a --to 2')).errors).toContain('revert it in Git');
 });

@@ -16,6 +16,9 @@ export interface WriteOptions {
   readonly force?: boolean | undefined;
   readonly override?: string | undefined;
   readonly overwrite?: boolean | undefined;
+  readonly keepTemporary?: boolean | undefined;
+  /** The file of the saved plan that is being applied. */
+  readonly plan?: string | undefined;
   readonly author?: string | undefined;
   readonly comment?: string | undefined;
   readonly commit?: string | undefined;

@@ -2,8 +2,9 @@
 
 import { concurrently } from '../../../base/async/concurrently.js';
 import { byline } from '../../../base/documents/provenance.js';
+import { endsTemporaryChange, temporaryDocuments } from '../../../base/documents/temporary-change.js';
 import { reasonOf } from '../../../client/errors.js';
-import type { ConfigDocument } from '../../../client/index.js';
+import type { ConfigDocument, Proposal } from '../../../client/index.js';
 import type { ResourceRef } from '../../../core/model/ownership.js';
 import { CommandExit } from '../../../terminal/exit-codes.js';
 import { time } from '../../../terminal/output/table.js';
@@ -24,6 +25,7 @@ export interface OutsideEdits {
 export async function findOutsideEdits(
   context: DocumentContext,
   pending: ReadonlyMap<string, Pending>,
+  proposals: readonly Proposal[],
 ): Promise<OutsideEdits> {
   const { directory, stored, graph, desired, state } = context;
   const owned = new Set(
@@ -38,22 +40,51 @@ export async function findOutsideEdits(
     return note ? [[change.name, note] as const] : [];
   });
   const overwritten = new Map(notes.flat());
-  for (const [name, note] of overwritten)
-    if (owned.has(name)) reportOverwrite(context, { kind: 'document', name }, note);
+  for (const [name, note] of overwritten) {
+    const temporary = proposals.find((each) => temporaryDocuments(each).includes(name));
+    if (owned.has(name)) reportOverwrite(context, { kind: 'document', name }, note, temporary && toEnd(temporary));
+  }
+  for (const proposal of proposals) reportKeptTemporary(context, proposal);
   const heads = await concurrently(desired.keys(), (name) => stored.head(name));
   return { overwritten, exist: overwritten.size > 0 || heads.some((head) => head && isUnsettled(context, head)) };
 }
 
-/** Stops the apply, if the manifest asks for that. A plan only warns, because it is also used to show drift. */
+/** Stops the apply, unless it may overwrite. */
 export function reportOverwrite(
-  { directory, options, problems, warnings }: PlanContext,
+  context: PlanContext,
   resource: ResourceRef,
   note: string,
+  toKeep = 'to keep that change, make it in the directory too',
 ): void {
-  if (directory.manifest.onDrift !== 'stop' || options.overwrite) return;
-  const message = `${idOf(resource)}: applying ${note}, but onDrift is "stop": make the same change in the directory, or use --overwrite`;
+  if (context.directory.manifest.onDrift === 'overwrite' || context.options.overwrite) return;
+  stop(context, resource, `applying ${note}; ${toKeep}; to discard it, ${use('--overwrite', context)}`);
+}
+
+/** A plan only warns, because it is also used to show drift. */
+function stop({ directory, options, problems, warnings }: PlanContext, resource: ResourceRef, why: string): void {
+  const message = `${idOf(resource)}: ${why}`;
   if (options.applies) problems.add(directory.locationOf(resource), message, CommandExit.PRECONDITION);
   else warnings.push(message);
+}
+
+/** Overwriting one document of a temporary change cancels the revert of those that the directory does not declare. */
+function reportKeptTemporary(context: DocumentContext, proposal: Proposal): void {
+  const { graph, desired, options } = context;
+  const names = temporaryDocuments(proposal);
+  const name = names.find((each) => graph.changes.has(each));
+  const kept = names.find((each) => !graph.changes.has(each) && !desired.has(each));
+  if (!name || !kept || options.keepTemporary) return;
+  const why = `applying makes the temporary value of ${kept} permanent; ${toEnd(proposal)}, or ${use('--keep-temporary', context)}`;
+  stop(context, { kind: 'document', name }, why);
+}
+
+/** A saved plan fixes the options. */
+function use(flag: string, { options }: PlanContext): string {
+  return `${options.plan === undefined ? 'use' : 'plan again with'} ${flag}`;
+}
+
+function toEnd({ id, untilMs = 0 }: Proposal): string {
+  return `wait until the temporary change ends at ${time(untilMs)}, or end it with "quorate config withdraw ${id}"`;
 }
 
 function isUnsettled({ directory, state }: DocumentContext, version: ConfigDocument): boolean {
@@ -71,18 +102,31 @@ async function noteOf(context: DocumentContext, change: DocumentChange): Promise
   return `overwrites the ${kind} ${signature(byline(edit), edit.publishedAtMs, edit.comment)}`;
 }
 
-/** Skips the versions that only follow a layer, because the document's file does not undo those. */
+/** Skips the versions that only follow a layer, because the document's file does not undo those, and edits that are gone. */
 async function lastOwnEdit(context: DocumentContext, newestFirst: readonly ConfigDocument[]) {
-  const ownPart = async (version: ConfigDocument) => {
-    const { own, merge } = await context.stored.source(version);
-    return JSON.stringify([own, merge, layersOf(version)]);
-  };
-  for (const [at, version] of newestFirst.entries()) {
-    if (!isUnsettled(context, version)) break;
-    const before = newestFirst[at + 1];
-    if (!version.layers || !before?.layers || (await ownPart(version)) !== (await ownPart(before))) return version;
+  const settled = newestFirst.find((version) => !isUnsettled(context, version));
+  let [version] = newestFirst;
+  while (version && isUnsettled(context, version)) {
+    const current = version;
+    const earlier = newestFirst.slice(newestFirst.indexOf(current) + 1);
+    const restored = earlier.find((each) => each.version === current.rollbackTo);
+    if (endsTemporaryChange(current)) version = current.deleted ? earlier.find(({ deleted }) => deleted) : restored;
+    else if (settled && (restored === settled || (await hasSameOwnPart(context, current, settled)))) return undefined;
+    else if (current.layers && earlier[0] && (await hasSameOwnPart(context, current, earlier[0]))) [version] = earlier;
+    else return current;
   }
   return undefined;
+}
+
+async function hasSameOwnPart({ stored }: DocumentContext, a: ConfigDocument, b: ConfigDocument): Promise<boolean> {
+  if (a.deleted || b.deleted) return a.deleted === b.deleted;
+  if (a.forgotten || b.forgotten || a.contentType !== b.contentType) return false;
+  if (!a.layers || !b.layers) return !a.layers && !b.layers && a.sha256 !== '' && a.sha256 === b.sha256;
+  const ownPart = async (version: ConfigDocument) => {
+    const { own, merge } = await stored.source(version);
+    return JSON.stringify([own, merge, layersOf(version)]);
+  };
+  return (await ownPart(a)) === (await ownPart(b));
 }
 
 /** The cluster itself rejects content that canary analysis has rolled back, but not content that a person has. */

@@ -62,7 +62,7 @@ export async function planDocuments(
   const { pending, superseded } = await findInProgress(context, open);
   const batches = await batchesOf(context, pending);
   const batchOf = new Map(batches.flatMap((batch) => batch.changes.map(({ name }) => [name, batch] as const)));
-  const edits = await findOutsideEdits(context, pending);
+  const edits = await findOutsideEdits(context, pending, open.proposals);
   const versions = new Map<string, number>();
   const ended = superseded.map((each) => each.pending);
   return {
