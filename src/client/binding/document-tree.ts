@@ -1,7 +1,7 @@
 /** Assembles the documents under a prefix into one value for the schema, and maps schema issues back to documents. */
 
 import { errorMessage } from '../../base/thrown.js';
-import { type ConfigDocument, checkHasValue, jsonTextOf } from '../config/document.js';
+import { type ConfigDocument, checkHasValue } from '../config/document.js';
 import { parseExactJson } from '../config/exact-json.js';
 import { causeOf } from './issue-cause.js';
 import { secretIsInvalid } from './secret-references.js';
@@ -29,7 +29,7 @@ export interface ConfigIssue {
 /** Parses documents with a JSON content type as JSON, and returns all others as text. */
 export function parseByContentType(document: ConfigDocument): unknown {
   const [type = ''] = document.contentType.split(';');
-  return /^application\/(?:.+\+)?json$/i.test(type.trim()) ? parseExactJson(jsonTextOf(document)) : document.text();
+  return /^application\/(?:.+\+)?json$/i.test(type.trim()) ? parseExactJson(document.text()) : document.text();
 }
 
 /** A level of the key hierarchy. */

@@ -123,11 +123,12 @@ export class ConfigDocument {
   }
 
   /**
-   * Returns the value as UTF-8 text.
+   * Returns the value as text, without a byte order mark. It is read as UTF-8, unless the mark indicates UTF-16.
    * @throws QuorateError if the value was withheld or redacted
    */
   text(): string {
     checkHasValue(this);
+    if (bomEncoding(this.value)) return decodeTextFile(this.value).text;
     return Buffer.from(this.value.buffer, this.value.byteOffset, this.value.byteLength).toString('utf8');
   }
 
@@ -138,17 +139,13 @@ export class ConfigDocument {
    * @throws RangeError if any other number would be rounded
    */
   json(): unknown {
-    return parseExactJson(jsonTextOf(this), (_text, key) => {
+    return parseExactJson(this.text(), (_text, key) => {
       const where = key === '' || this.secret ? '' : ` at ${JSON.stringify(key)}`;
       throw new RangeError(
         `${this.name} has a number${where} that is too precise or too large for a JavaScript number: shorten it, or write it as a string`,
       );
     });
   }
-}
-
-export function jsonTextOf(document: ConfigDocument): string {
-  return bomEncoding(document.value) ? decodeTextFile(document.value).text : document.text();
 }
 
 /**

@@ -16,6 +16,7 @@ export const exceptions = {
   'Fails fast at startup': ['TypeScript'],
   'Synchronous listeners': ['TypeScript'],
   'Cannot see handlers return': ['TypeScript'],
+  'Parses bytes': ['Python', 'Go'],
   'Explicit zone': ['Go'],
   'Zero is unset': ['Go'],
   'Cannot see disconnects': ['Java', 'Python (hidden socket)'],

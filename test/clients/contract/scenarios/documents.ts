@@ -53,6 +53,31 @@ export const documents: readonly Scenario[] = [
     },
   },
   {
+    name: 'text has no byte order mark',
+    covers: ['without its byte order mark'],
+    except: ['Parses bytes'],
+    after: { libraries: '0.11.0' },
+    async run(s) {
+      const program = await s.watching();
+      await s.put('\uFEFFtwo');
+      await program.untilValue(s.document, 'two');
+      await s.admin.config.put(s.document, Buffer.from('\uFEFFGrüezi', 'utf16le'));
+      await program.untilValue(s.document, 'Grüezi');
+      await s.admin.config.put(s.document, Buffer.from('\uFEFFthree', 'utf16le').swap16());
+      await program.untilValue(s.document, 'three');
+    },
+  },
+  {
+    name: 'bytes keep their byte order mark',
+    covers: [],
+    only: 'Parses bytes',
+    async run(s) {
+      const program = await s.watching();
+      await s.put('\uFEFFtwo');
+      await program.untilValue(s.document, '\uFEFFtwo');
+    },
+  },
+  {
     name: 'consumers are named after their instance or QUORATE_CONSUMER, and take part in releases',
     covers: ["is named after the client's instance"],
     async run(s) {

@@ -1,6 +1,7 @@
 package io.quorate.client;
 
 import static io.quorate.client.Retries.LOG;
+import static java.nio.charset.StandardCharsets.UTF_16;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.IOException;
@@ -19,7 +20,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 public final class Document<T> extends Subscription {
   private static final int FIRST_VALUE_MS = 30_000;
 
-  /** Converts a version's UTF-8 text, or throws to reject it. */
+  /** Converts a version's text, which has no byte order mark, or throws to reject it. */
   @FunctionalInterface
   public interface Parser<T> {
     /** Returns the value. */
@@ -185,7 +186,7 @@ public final class Document<T> extends Subscription {
     }
     keepIfLost(update);
     try {
-      use(new String(Base64.getDecoder().decode(update.value()), UTF_8), update);
+      use(textOf(Base64.getDecoder().decode(update.value())), update);
     } catch (Exception | Error e) {
       cache.stage(null);
       String reason = update.secret() ? withoutMessage(e) : e.toString();
@@ -241,12 +242,12 @@ public final class Document<T> extends Subscription {
     // Another document need not parse, and its label is the better explanation.
     if (name.equals(origin.name()) || origin.endpoints() == null) {
       try {
-        value = parser.parse(content);
+        value = parser.parse(withoutMark(content));
       } catch (Exception | AssertionError e) {
         // The file does not say whether it holds a secret.
         throw new IOException(withoutMessage(e));
       }
-      text = content;
+      text = withoutMark(content);
       stable = new Stable(content, origin.version(), origin.revision(), origin);
     }
     cache.onLoaded(origin);
@@ -263,6 +264,16 @@ public final class Document<T> extends Subscription {
 
   private static String withoutMessage(Throwable error) {
     return error.getClass().getName() + " (message withheld: it may quote a secret)";
+  }
+
+  /** Decodes UTF-8, or UTF-16 if a byte order mark says so. */
+  private static String textOf(byte[] bytes) {
+    int start = bytes.length < 2 ? 0 : (bytes[0] & 0xff) << 8 | bytes[1] & 0xff;
+    return withoutMark(new String(bytes, start == 0xfeff || start == 0xfffe ? UTF_16 : UTF_8));
+  }
+
+  private static String withoutMark(String text) {
+    return text.startsWith("\uFEFF") ? text.substring(1) : text;
   }
 
   private static Path labelOf(Path file) {
