@@ -388,8 +388,9 @@ export const reasons = {
    */
   LAYER_CYCLE: Code.FAILED_PRECONDITION,
   /**
-   * The layers are not allowed: their formats are incompatible, they are nested too deeply, a layer has too many
-   * dependents or would be deleted while in use, or the request is a bulk write or a release that changes layers.
+   * The layers are not allowed: their formats are incompatible, one would replace another as a whole, they are nested
+   * too deeply, a layer has too many dependents or would be deleted while in use, or the request is a bulk write or a
+   * release that changes layers.
    * @action See the message.
    * @metadata `document`
    */

@@ -14,6 +14,16 @@ export interface JobDocument {
   readonly confidential: boolean;
   /** The merge rules of a layered document. Undefined means `patch`. */
   readonly merge?: MergeRules | undefined;
+  /** True if the own values are not new: the document is merged again, or an earlier version is restored. */
+  readonly isStored?: boolean | undefined;
+  /** The stable version that this one replaces. It shows whether a write causes a defect, or only keeps it. */
+  readonly previous?: PreviousVersion | undefined;
+}
+
+export interface PreviousVersion {
+  readonly value: Uint8Array;
+  readonly contentType: string;
+  readonly layers: readonly string[];
 }
 
 export interface JobSchema {

@@ -7,6 +7,8 @@ import { isMapping, isScalar, type Node } from '../base/formats/node.js';
 import { writeToml } from '../base/formats/toml.js';
 import { Malformed } from '../base/formats/tree.js';
 import { writeYaml } from '../base/formats/yaml-writer.js';
+import { mergeEnv, readingBeside } from './env-merge.js';
+import { checkRoots, checkText } from './hidden-layers.js';
 import type { JobDocument, MergeResult } from './jobs.js';
 import { mergePatches, withStringKeys } from './merge-patch.js';
 import { formatOf, isStructured, keepParsed, nodesOf, textOf, withDocumentName } from './reading.js';
@@ -17,18 +19,26 @@ import { asSpringReads } from './spring-names.js';
 type Outcome = Pick<MergeResult, 'removed' | 'springDiffers' | 'quotedKeys'> & { readonly text: string };
 
 /** @param layers ordered from lowest to highest precedence */
-export function merge(own: JobDocument, layers: readonly JobDocument[]): MergeResult {
-  const parts = [...layers, own].filter((part) => !isBlank(part));
+export function merge(document: JobDocument, layers: readonly JobDocument[]): MergeResult {
+  const asRead = readingBeside([...layers, document]);
+  const own = asRead(document);
+  const parts = [...layers.map(asRead), own].filter((part) => !isBlank(part));
   const format = declaredFormat(own) ?? undeclaredFormat(parts.at(-1) ?? own);
   for (const part of parts) checkCompatibleFormat(own, format, part);
   for (const part of parts) keepParsed(part);
+  if (format === 'text') checkText(own, layers, parts);
+  if (isStructured(format)) checkRoots(own, parts);
   const { text, ...notes } = withDocumentName(own, (): Outcome => {
-    if (format === 'text')
-      return { text: parts.map(textOf).at(-1) ?? '', removed: [], springDiffers: [], quotedKeys: [] };
-    if (own.merge !== 'spring' || format === 'env') return mergeWithPatchRules(parts, format);
-    return { text: serialize(springSections(parts, format), format), removed: [], springDiffers: [], quotedKeys: [] };
+    if (format === 'text') return withoutNotes(parts.map(textOf).at(-1) ?? '');
+    if (format === 'env') return withoutNotes(mergeEnv(parts));
+    if (own.merge === 'spring') return withoutNotes(serialize(springSections(parts, format), format));
+    return mergeWithPatchRules(parts, format);
   });
   return { value: new TextEncoder().encode(text), own: textOf(own), ...notes };
+}
+
+function withoutNotes(text: string): Outcome {
+  return { text, removed: [], springDiffers: [], quotedKeys: [] };
 }
 
 /**
@@ -61,7 +71,7 @@ function mergeWithPatchRules(parts: readonly JobDocument[], format: Format): Out
   return {
     text,
     removed,
-    springDiffers: format === 'env' ? [] : differences(result, parts, format),
+    springDiffers: differences(result, parts, format),
     quotedKeys: format === 'YAML' ? quoted : [],
   };
 }

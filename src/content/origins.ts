@@ -8,6 +8,7 @@ import { QuorateError } from '../base/errors.js';
 import { isMapping, type Node, previewNode, stringOf } from '../base/formats/node.js';
 import { childPointer } from '../base/formats/tree.js';
 import { limits } from '../base/limits.js';
+import { readingBeside } from './env-merge.js';
 import type { JobDocument, Lineage, Origin } from './jobs.js';
 import { isBlank } from './merge.js';
 import { nodesOf } from './reading.js';
@@ -28,11 +29,12 @@ interface Index {
 }
 
 export function origins(document: Lineage): Origin[] {
+  const asRead = readingBeside([document, ...(document.source?.layers ?? [])]);
   const merged = {
-    patch: memoize((each) => indexOf(each, 'patch')),
-    spring: memoize((each) => indexOf(each, 'spring')),
+    patch: memoize((each) => indexOf(asRead(each), 'patch')),
+    spring: memoize((each) => indexOf(asRead(each), 'spring')),
   };
-  const own = memoize((each) => indexOf({ ...each, value: Buffer.from(each.source?.own ?? '') }, each.merge));
+  const own = memoize((each) => indexOf({ ...asRead(each), value: Buffer.from(each.source?.own ?? '') }, each.merge));
   const setterOf = (at: Lineage, leaf: Leaf, value: string): Lineage => {
     if (!at.source) return at;
     const parts = [...at.source.layers, at];

@@ -44,6 +44,16 @@ export function nodesOf(document: JobDocument, rules?: MergeRules): readonly Nod
   return [new Map(nodes.flatMap((section) => (isMapping(section) ? [...section] : [])))];
 }
 
+/** Returns the nodes of the version that a document replaces, or none if there is none or it does not parse. */
+export function previousNodesOf({ previous, ...document }: JobDocument): readonly Node[] {
+  try {
+    return previous ? nodesOf({ ...document, ...previous }, document.merge) : [];
+  } catch (error) {
+    if (error instanceof QuorateError) return [];
+    throw error;
+  }
+}
+
 export function keepParsed(part: JobDocument): void {
   if (!parsedParts.has(part)) parsedParts.set(part, parse(part));
 }

@@ -53,14 +53,42 @@ const messages: Readonly<Record<string, (limit: string) => string>> = {
 /**
  * Returns the first schema violation, or undefined if the document is valid.
  * @param confidential if true, the message quotes only the schema, because property names are content too
+ * @param tolerated failures to ignore, from `failuresOf`
  * @throws Malformed if a number cannot be checked exactly
  */
-export function findViolation(schema: CompiledSchema, node: Node, confidential: boolean): SchemaViolation | undefined {
-  if (!schema.hasRounded && !hasRounded(node)) return firstViolation(schema, treeOf(node), confidential, preview);
+export function findViolation(
+  schema: CompiledSchema,
+  node: Node,
+  confidential: boolean,
+  tolerated?: ReadonlySet<string>,
+): SchemaViolation | undefined {
+  return firstViolation(validationOf(schema, node), confidential, tolerated);
+}
+
+/** Identifies each failed keyword, with its place and its value, for a comparison with another version. */
+export function failuresOf(schema: CompiledSchema, node: Node): string[] {
+  const validation = validationOf(schema, node);
+  return validation.schema.errorsOf(validation.tree, false).map((error) => failureId(validation, error));
+}
+
+function failureId({ tree, show }: Validation, { instanceLocation, keywordLocation, error }: OutputUnit): string {
+  const value = valueAt(tree, pointerOf(instanceLocation));
+  return `${instanceLocation} ${keywordLocation} ${typeof value === 'object' ? error : show(value)}`;
+}
+
+/** A schema and a value in the form that the validator needs. */
+interface Validation {
+  readonly schema: CompiledSchema;
+  readonly tree: Tree;
+  readonly show: Show;
+}
+
+function validationOf(schema: CompiledSchema, node: Node): Validation {
+  if (!schema.hasRounded && !hasRounded(node)) return { schema, tree: treeOf(node), show: preview };
   checkNoRoundedMultiples(schema, node);
   const { numberOf, textOf } = standInsFor([schema.source, node]);
   const exact = new CompiledSchema(schema.source, numberOf);
-  return firstViolation(exact, treeOf(node, numberOf), confidential, (value) => preview(value, textOf));
+  return { schema: exact, tree: treeOf(node, numberOf), show: (value) => preview(value, textOf) };
 }
 
 /**
@@ -82,17 +110,16 @@ function checkNoRoundedMultiples(schema: CompiledSchema, node: Node): void {
 type Show = (value: Tree | undefined) => string;
 
 function firstViolation(
-  schema: CompiledSchema,
-  tree: Tree,
+  validation: Validation,
   confidential: boolean,
-  show: Show,
+  tolerated: ReadonlySet<string> | undefined,
 ): SchemaViolation | undefined {
-  const errors = schema.errorsOf(tree);
-  const at = Math.max(
-    0,
-    errors.findIndex(({ keyword }) => !wrapperKeywords.has(keyword)),
+  const { schema, tree, show } = validation;
+  const errors = schema.errorsOf(tree, !tolerated);
+  const at = errors.findIndex(
+    (each) => !wrapperKeywords.has(each.keyword) && !tolerated?.has(failureId(validation, each)),
   );
-  const error = errors[at];
+  const error = errors[tolerated ? at : Math.max(0, at)];
   if (!error) return undefined;
   const pointer = pointerOf(error.instanceLocation);
   const path = confidential ? '' : truncate(pointer);

@@ -21,10 +21,10 @@ import type {
 } from './jobs.js';
 import { merge } from './merge.js';
 import { origins } from './origins.js';
-import { formatOf, isStructured, keepParsed, nodesOf, textOf, withDocumentName } from './reading.js';
+import { formatOf, isStructured, keepParsed, nodesOf, previousNodesOf, textOf, withDocumentName } from './reading.js';
 import { CompiledSchema } from './schema.js';
-import { findViolation } from './schema-violation.js';
-import { configurationsOf } from './spring-merge.js';
+import { failuresOf, findViolation } from './schema-violation.js';
+import { springConfigurations, springHint } from './spring-validation.js';
 
 /** Keyed by schema text. */
 const compiledSchemas = new RecentMap<string, CompiledSchema>(32);
@@ -137,16 +137,29 @@ function check(document: JobDocument, schemas: readonly JobSchema[]): void {
   const { name, confidential } = document;
   activity = `parsing ${name}`;
   const values = valuesOf(document);
+  const isSpring = document.merge === 'spring';
   for (const schema of schemas) {
     activity = `validating ${name} against schema ${schema.name}`;
+    const find = (value: Node, tolerated?: ReadonlySet<string>) =>
+      withDocumentName(document, () => findViolation(compiled(schema), value, confidential, tolerated));
     for (const value of values) {
-      const violation = withDocumentName(document, () => findViolation(compiled(schema), value, confidential));
+      let violation = find(value);
+      if (violation && isSpring && document.isStored) violation = find(value, storedFailures(document, schema));
       if (!violation) continue;
       const { path, problem } = violation;
-      const message = `${name}${path && ` at ${path}`}: ${problem} (schema ${schema.name})`;
+      const hint = isSpring && !confidential ? springHint(value, path) : '';
+      const message = `${name}${path && ` at ${path}`}: ${problem}${hint} (schema ${schema.name})`;
       throw new QuorateError('SCHEMA_MISMATCH', message, { document: name, schema: schema.name, path });
     }
   }
+}
+
+/** A stored version may have been validated as YAML 1.2. Its violations must not block its layers or a rollback. */
+function storedFailures(document: JobDocument, schema: JobSchema): Set<string> {
+  return withDocumentName(document, () => {
+    const configurations = springConfigurations(previousNodesOf(document));
+    return new Set(configurations.flatMap((value) => failuresOf(compiled(schema), value)));
+  });
 }
 
 /**
@@ -157,9 +170,7 @@ function valuesOf(document: JobDocument): readonly Node[] {
   if (formatOf(document) === 'text' && document.contentType === '') return [jsonOrText(textOf(document))];
   const nodes = nodesOf(document, document.merge);
   if (nodes.length === 0) return formatOf(document) === 'properties' ? [new Map()] : [NULL];
-  // Under Spring's rules, validate the effective configuration of each profile, because a profile section is not
-  // complete by itself.
-  return document.merge === 'spring' ? withDocumentName(document, () => [...configurationsOf(nodes)]) : nodes;
+  return document.merge === 'spring' ? withDocumentName(document, () => springConfigurations(nodes)) : nodes;
 }
 
 function jsonOrText(text: string): Node {

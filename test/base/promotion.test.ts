@@ -62,6 +62,10 @@ describe('copying single values edits the target in place', () => {
       '# c\ndb.pool = 2\\\n  0\ndbx=1\ndb.new=1\n',
     ],
     ['env', "export A='$x'\nB=2", 'A="$x"\nB=1', 'A', "export A='$x'\nB=1"],
+    ['env', 'A=2 # qa\nB="#2"', 'export A=1  # ours\nB= # none\n', 'A B', 'export A=2  # ours\nB="#2" # none\n'],
+    ['env', 'A=1 # qa', 'export A=1 # ours\n', 'A', 'export A=1 # ours\n'],
+    ['env', 'O=-x\nO="$O -a"', 'O=-y\nO="$O -b"\n', 'O', 'O=-y\nO="$O -a"\n'],
+    ['env', 'P=1\nU=$P', '# live\nU=x\nV=$U\nZ=1\n', 'P U', '# live\nZ=1\nP=1\nU=$P\nV=$U\n'],
   ])('%s: %j into %j', (format, source, target, selectors, text) => {
     expect(copy(format, source, target, selectors)).toEqual({ text, reformatted: false });
   });

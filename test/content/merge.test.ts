@@ -5,7 +5,7 @@ it.each([
   ['{"a":{"b":1,"c":2}}', '{"a":{"b":null,"d":3}}', '{"a":{"c":2,"d":3}}'],
   ['{"a":[1,2]}', '{"a":[null]}', '{"a":[null]}'],
   ['{"a":1,"e":null}', '{"a":{"b":{"c":null}}}', '{"a":{"b":{}},"e":null}'],
-  ['{"a":1}', '[1]', '[1]'],
+  ['[2,3]', '[1]', '[1]'],
   ['{"a":1}', ' \n', '{"a":1}'],
   ['{"__proto__":{"a":1}}', '{"__proto__":{"b":2}}', '{"__proto__":{"a":1,"b":2}}'],
 ])('%s under %s is %s', (layer, own, result) => {
@@ -38,5 +38,6 @@ it.each([
   [{ 'l.yaml': yamlBomb.replaceAll('lol', '1'), 'd.yaml': '' }, 'when its aliases are expanded'],
   [{ 'l.yaml': 'a: .inf', 'd.json': '' }, 'which JSON cannot represent: at /a'],
   [{ 'l.json': '{"a": null}', 'd.toml': '' }, 'which TOML cannot represent: at /a'],
+  [{ 'l.json': '{"a":1}', 'd.json': '[1]' }, 'would replace all keys of its layer l.json; write an object'],
   [{ 'l.env': 'A=1', 'd.json': '{}' }, 'd.json is JSON but its layer l.env is env'],
 ])('rejects %j', (parts, sentence) => expect(merged(parts)).toContain(sentence));

@@ -15,6 +15,17 @@ it('reads YAML as 1.1 for a JSON result, and the patch rules warn about that', (
   expect(mergeResult(parts)?.springDiffers).toEqual(['a', 'b', 'c', 'd']);
 });
 
+it('reads numbers as SnakeYAML does', () => {
+  const result = merged({ 'l.yaml': 'n: [1_0, 0_7, 1:30, 1e3, 0_, 0_x1, 1e_3, 1:3_0]', 'd.json': '' }, 'spring');
+  expect(JSON.parse(result).n).toEqual([10, 7, 90, 1_000, '0_', '0_x1', '1e_3', '1:3_0']);
+});
+
+it('shows a schema the keys of a map as the application gets them', () => {
+  const schemas = [{ name: 's', text: '{"properties": {"m": {"required": ["true", "1.5", "8", "no"]}}}' }];
+  const text = 'm: {on: a, 1.50: b, 010: c, "no": d}';
+  expect(outcome([document('d.yaml', text, { merge: 'spring', schemas })])).toBe('ok');
+});
+
 it('rejects sections in a format that has none', () => {
   expect(merged({ 'l.yaml': 'a: 1\n---\na: 2', 'd.json': '' }, 'spring')).toContain('which JSON does not support');
 });

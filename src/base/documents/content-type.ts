@@ -1,24 +1,10 @@
-const typesByExtension = new Map([
-  ['json', 'application/json'],
-  ['yaml', 'application/yaml'],
-  ['yml', 'application/yaml'],
-  ['toml', 'application/toml'],
-  ['xml', 'application/xml'],
-  ['properties', 'text/x-java-properties'],
-]);
-
-/**
- * Infers the content type of a new document from its file extension. Returns an empty string if the extension is
- * unknown.
- */
-export function contentTypeFor(name: string): string {
-  return typesByExtension.get(/\.(\w+)$/.exec(name)?.[1]?.toLowerCase() ?? '') ?? '';
-}
-
-/** @param format a format name, or a file name with that extension */
-export function contentTypeOfFormat(format: string): string | undefined {
-  return /(?:^|\.)html$/i.test(format) ? 'text/html' : contentTypeFor(`.${format}`) || undefined;
-}
+export const mediaTypes = {
+  JSON: 'application/json',
+  YAML: 'application/yaml',
+  TOML: 'application/toml',
+  properties: 'text/x-java-properties',
+  env: 'text/x-env',
+} as const;
 
 const formats = [
   { format: 'JSON', type: /[/+]json$/, ending: /\.json$/i },
@@ -30,8 +16,38 @@ const formats = [
 
 export type Format = (typeof formats)[number]['format'] | 'text';
 
-/** Returns a document's format, based on its content type or, failing that, the file extension of its key. */
+function formatOfExtension(name: string) {
+  return formats.find(({ ending }) => ending.test(name))?.format;
+}
+
+/** Returns the format that a name stands for: by its extension, or as one of dotenv's, such as `.env.production`. */
+export function formatOfName(name: string): Format | undefined {
+  return formatOfExtension(name) ?? (/(?:^|\/)\.env\.[\w.-]+$/.test(name) ? 'env' : undefined);
+}
+
+/**
+ * Returns a stored document's format, based on its content type or, failing that, the file extension of its key. A
+ * `.env.production` is an env file only by its content type, so that one stored without a type keeps its merged value.
+ */
 export function declaredFormat({ contentType, key }: { contentType: string; key: string }): Format | undefined {
   const mediaType = contentType.replace(/;.*/s, '').trim().toLowerCase();
-  return (formats.find(({ type }) => type.test(mediaType)) ?? formats.find(({ ending }) => ending.test(key)))?.format;
+  return formats.find(({ type }) => type.test(mediaType))?.format ?? formatOfExtension(key);
+}
+
+/** Returns an empty string if the extension has no registered or customary type, as `.env` does not. */
+export function contentTypeOfExtension(name: string): string {
+  if (/\.xml$/i.test(name)) return 'application/xml';
+  const format = formatOfExtension(name);
+  return format && format !== 'env' ? mediaTypes[format] : '';
+}
+
+/** Infers the content type of a new document from its name. Returns an empty string if it needs none. */
+export function contentTypeFor(name: string): string {
+  const needsEnvType = formatOfName(name) === 'env' && !formatOfExtension(name);
+  return contentTypeOfExtension(name) || (needsEnvType ? mediaTypes.env : '');
+}
+
+/** @param format a format name, or a file name with that extension */
+export function contentTypeOfFormat(format: string): string | undefined {
+  return /(?:^|\.)html$/i.test(format) ? 'text/html' : contentTypeOfExtension(`.${format}`) || undefined;
 }

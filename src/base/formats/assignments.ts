@@ -13,6 +13,14 @@ export interface Assignment {
   readonly offset: number;
 }
 
+export interface EnvLine extends Assignment {
+  readonly isExported: boolean;
+  /** The value as written, with its quotes. */
+  readonly literal: string;
+  /** The comment after the value, with the space before it. */
+  readonly comment: string;
+}
+
 /** Matches a comment, or a logical line including its backslash continuations. */
 const propertiesLine = /[#!][^\n]*|((?:[^\\ \t\f\n]|\\.)(?:[^\\\n]|\\.)*)/gs;
 const property = /^((?:[^\\=: \t\f]|\\.)*)[ \t\f]*[=:]?[ \t\f]*(.*)$/s;
@@ -65,7 +73,7 @@ const endOfValue = /(?=[ \t]*(?:#|\n|$))/.source;
 const quotedValue = [doubleQuotes + endOfValue, `"[^"]*"${endOfValue}`, doubleQuotes, "'[^']*'", '`[^`]*`'].join('|');
 /** Matches a comment, an assignment (which may span lines if quoted), or any other line. */
 const envLine = new RegExp(
-  String.raw`#[^\n]*|(?:export[ \t]+)?([\w.-]+)[ \t]*=[ \t]*(${quotedValue})?([^\n]*)|\S[^\n]*`,
+  String.raw`#[^\n]*|(export[ \t]+)?([\w.-]+)[ \t]*=[ \t]*(${quotedValue})?([^\n]*)|\S[^\n]*`,
   'gs',
 );
 
@@ -73,9 +81,9 @@ const envLine = new RegExp(
  * @param strict true to reject unbalanced quotes, which each application reads differently
  * @throws Malformed
  */
-export function readEnv(text: string, { strict = false } = {}): Assignment[] {
+export function readEnv(text: string, { strict = false } = {}): EnvLine[] {
   return [...withLineFeeds(text).matchAll(envLine)].flatMap((match) => {
-    const [written, key, inQuotes, rest = ''] = match;
+    const [written, exported, key, inQuotes, rest = ''] = match;
     if (written.startsWith('#')) return [];
     const malformed = (message: string) => {
       const line = match.input.slice(0, match.index).split('\n').length;
@@ -87,12 +95,10 @@ export function readEnv(text: string, { strict = false } = {}): Assignment[] {
     const quoted = inQuotes?.startsWith('"') ? inner?.replace(/\\r(?=\\n)|\\[n"]/g, unescaped) : inner;
     if (strict && (quoted === undefined ? /^["'`]/ : /^\s*[^\s#]/).test(rest))
       throw malformed('expected the value to end with its closing quote');
-    const value =
-      quoted ??
-      written
-        .slice(written.indexOf('=') + 1)
-        .replace(/\s#.*/, '')
-        .trim();
-    return { key, value, written, offset: match.index };
+    const assigned = written.slice(written.indexOf('=') + 1);
+    const comment = /(?<!\s)\s+#.*/s.exec(quoted === undefined ? assigned : rest)?.[0] ?? '';
+    const literal = assigned.slice(0, assigned.length - comment.length).trim();
+    const isExported = exported !== undefined;
+    return { key, value: quoted ?? literal, written, offset: match.index, isExported, literal, comment };
   });
 }

@@ -1,6 +1,6 @@
 /** Edits TOML, properties and env files in place, keeping their comments and layout. The caller verifies the result. */
-import type { Format } from '../documents/content-type.js';
-import { type Assignment, readEnv, readProperties } from '../formats/assignments.js';
+import { type Assignment, type EnvLine, readEnv, readProperties } from '../formats/assignments.js';
+import { arrangeEnv, assignmentText } from '../formats/env-lines.js';
 import { isScalar, type Node } from '../formats/node.js';
 import { inline, keyText, tomlTokens } from '../formats/toml.js';
 import { nextLine, type Splice, spliced, withoutLines } from './splice.js';
@@ -11,15 +11,49 @@ export interface PathChange {
   readonly value: Node | undefined;
 }
 
-export function editAssignments(text: string, format: Format, changes: readonly PathChange[]): string {
-  const assignments = format === 'env' ? readEnv(text) : readProperties(text).flat();
+export function editProperties(text: string, changes: readonly PathChange[]): string {
+  return editAssignments(text, readProperties(text).flat(), changes, (_old, line) => line);
+}
+
+/** A changed line keeps its `export` and its comment. */
+export function editEnv(text: string, changes: readonly PathChange[]): string {
+  const lines = readEnv(text);
+  const last = new Map(lines.map((line) => [line.key, line]));
+  const edited = editAssignments(text, lines, changes, (old, line) => {
+    const [copied] = readEnv(line);
+    // An earlier line for the same variable may be what the last one extends.
+    return copied && last.get(old.key) === old ? assignmentText(copied, old.isExported) + old.comment : old.written;
+  });
+  // In a file that assigns a variable twice, other lines may depend on being between the two.
+  return last.size < lines.length ? edited : inOrderOfUse(edited, new Set(changes.map(({ path }) => path[0])));
+}
+
+/** Moves the copied lines after the variables that they use, as a merge does. */
+function inOrderOfUse(text: string, copied: ReadonlySet<string | undefined>): string {
+  const lines = readEnv(text);
+  const rangeOf = ({ offset, written }: EnvLine) => withoutLines(text, offset, offset + written.length);
+  const ends = new Map<string | undefined, number>(lines.map((line) => [line.key, rangeOf(line)[1]]));
+  const splices = arrangeEnv(lines, ({ key }) => copied.has(key)).flatMap(({ lines: moved, movedAfter }): Splice[] => {
+    const at = ends.get(movedAfter);
+    return at === undefined ? [] : moved.flatMap((line) => [rangeOf(line), [at, at, `${line.written}\n`]]);
+  });
+  return spliced(text, splices);
+}
+
+function editAssignments<Line extends Assignment>(
+  text: string,
+  assignments: readonly Line[],
+  changes: readonly PathChange[],
+  replacement: (old: Line, line: string) => string,
+): string {
   const lines = new Map(
     changes.map(({ path, value }) => [path[0], value && isScalar(value) ? value.source?.text : undefined]),
   );
-  const edit = ({ key, offset, written }: Assignment): Splice => {
+  const edit = (old: Line): Splice => {
+    const { key, offset, written } = old;
     const line = lines.get(key);
     const end = offset + written.length;
-    return line === undefined ? withoutLines(text, offset, end) : [offset, end, line];
+    return line === undefined ? withoutLines(text, offset, end) : [offset, end, replacement(old, line)];
   };
   const existing = new Set<string | undefined>(assignments.map(({ key }) => key));
   const added = [...lines].map(([key, line]) => (existing.has(key) ? '' : `${line}\n`));

@@ -2,13 +2,14 @@
 
 import { groupBy } from '../collections/group-by.js';
 import type { Format } from '../documents/content-type.js';
+import { readEnv } from '../formats/assignments.js';
 import { writeJson } from '../formats/json.js';
-import { isMapping, isScalar, type Mapping, type Node } from '../formats/node.js';
+import { isMapping, isScalar, type Mapping, type Node, type Scalar } from '../formats/node.js';
 import { readNodes } from '../formats/read-nodes.js';
 import { writeToml } from '../formats/toml.js';
 import { childPointer, Malformed } from '../formats/tree.js';
 import { writeYaml } from '../formats/yaml-writer.js';
-import { editAssignments, editToml, type PathChange } from './edit-lines.js';
+import { editEnv, editProperties, editToml, type PathChange } from './edit-lines.js';
 import { editYaml } from './edit-yaml.js';
 
 /** A value in either document. An array counts as one value. */
@@ -76,7 +77,8 @@ export class PathComparison {
     const text = isEnded ? targetText : `${targetText}\n`;
     let edited: string | undefined;
     if (format === 'JSON' || format === 'YAML') edited = editYaml(text, this.target, expected);
-    else edited = format === 'TOML' ? editToml(text, changes) : editAssignments(text, format, changes);
+    else if (format === 'TOML') edited = editToml(text, changes);
+    else edited = format === 'env' ? editEnv(text, changes) : editProperties(text, changes);
     return isEnded ? edited : edited?.replace(/\n$/, '');
   }
 
@@ -99,8 +101,13 @@ export class PathComparison {
       return one.length === other.length && one.every((item, at) => this.areEqual(item, other[at]));
     if (!isScalar(one) || !isScalar(other) || one.type !== other.type || one.text !== other.text) return false;
     // Spelling matters in the other formats: YAML 1.1 reads `on` and `"on"` differently, and so do shells with quotes.
+    if (this.format === 'env') return envLiteral(one) === envLiteral(other);
     return this.format === 'properties' || one.source?.text === other.source?.text;
   }
+}
+
+function envLiteral({ source }: Scalar): string | undefined {
+  return readEnv(source?.text ?? '')[0]?.literal;
 }
 
 /** @param selector a dotted name or a JSON Pointer. It also selects everything below it. */

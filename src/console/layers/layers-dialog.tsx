@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks';
-import { contentTypeFor } from '../../base/documents/content-type.js';
+import { contentTypeFor, contentTypeOfExtension } from '../../base/documents/content-type.js';
 import type { MergeRules } from '../../base/documents/merge-rules.js';
 import type { Subscribers } from '../../wire/http/subscribers.js';
 import { api } from '../data/api.js';
@@ -36,7 +36,7 @@ export function LayersDialog({ name, versions: { newest, next }, subscribers, ru
   const { bytes } = (ends ? newest : editable(newest))?.content ?? noContent;
   const change = {
     value: { hex: hexOf(bytes) },
-    contentType: newest?.contentType || contentTypeFor(name.key),
+    contentType: newest?.contentType || (ends ? contentTypeOfExtension : contentTypeFor)(name.key),
     ifVersion: conditionOf(newest),
     ...(ends ? { part: 'whole' as const } : { layers, merge }),
   };

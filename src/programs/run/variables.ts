@@ -1,6 +1,6 @@
 /** Converts documents to environment variables, for `config env` and `run --env`. */
 import { Option } from 'commander';
-import { declaredFormat, type Format } from '../../base/documents/content-type.js';
+import { declaredFormat, type Format, formatOfName } from '../../base/documents/content-type.js';
 import { readEnv, readProperties } from '../../base/formats/assignments.js';
 import { readJson } from '../../base/formats/json.js';
 import { childrenOf, isMapping, isNull, isScalar, type Node } from '../../base/formats/node.js';
@@ -55,7 +55,7 @@ export function variableOptions(): Option[] {
 
 /** Selects the documents under a prefix or, with --expand, the one document that a name such as `app.env` denotes. */
 export function variableScope({ namespace, key }: DocumentName, { expand }: VariableOptions): BindingScope {
-  if (expand && isExpandable(formatOf({ key, contentType: '' }))) return { namespace, key };
+  if (expand && isExpandable(formatOfName(key))) return { namespace, key };
   return { namespace, prefix: key === '' || key.endsWith('/') ? key : `${key}/` };
 }
 
@@ -93,9 +93,8 @@ export function variablesOf(
   return Object.fromEntries([...found].map(([name, { value }]) => [name, value]));
 }
 
-/** Also recognizes dotenv's names for an environment, such as `.env.production`. */
 function formatOf(document: { contentType: string; key: string }): Format | undefined {
-  return declaredFormat(document) ?? (/(?:^|\/)\.env\.[\w.-]+$/.test(document.key) ? 'env' : undefined);
+  return declaredFormat(document) ?? formatOfName(document.key);
 }
 
 function isExpandable(format: Format | undefined): format is 'env' | 'properties' | 'JSON' {

@@ -2,7 +2,7 @@
 import { hash } from 'node:crypto';
 import { encodeWhole, StepMeter, type Steps } from '../../base/async/steps.js';
 import { FairTable } from '../../base/collections/fair-table.js';
-import { contentTypeFor } from '../../base/documents/content-type.js';
+import { contentTypeOfExtension } from '../../base/documents/content-type.js';
 import { QuorateError } from '../../base/errors.js';
 import { propertiesLines } from '../../base/formats/assignments.js';
 import { propertiesText } from '../../base/formats/properties-text.js';
@@ -33,7 +33,7 @@ export function releaseKeyOf(sources: Sources): string {
 
 export function mediaTypeOf(format: Format, [source]: Sources): string {
   if (format === 'json') return 'application/json';
-  return (format === 'raw' && !isProperties(source) && contentTypeFor(source.key)) || 'text/plain';
+  return (format === 'raw' && !isProperties(source) && contentTypeOfExtension(source.key)) || 'text/plain';
 }
 
 export class Contents {

@@ -7,7 +7,7 @@ import { hash } from 'node:crypto';
 import { present } from '../../base/assert.js';
 import type { MergeRules } from '../../base/documents/merge-rules.js';
 import { QuorateError } from '../../base/errors.js';
-import type { Candidate, MergeResult } from '../../content/jobs.js';
+import type { Candidate, MergeResult, PreviousVersion } from '../../content/jobs.js';
 import type { StateMachine } from '../../core/machine/state-machine.js';
 import { type ConfigVersion, type DocumentName, fullName } from '../../core/model/config-keys.js';
 import { need } from '../../core/model/grant.js';
@@ -72,7 +72,7 @@ function checkPermissions(call: Preparer, change: RequestedChange): void {
 
 function derivedChange(machine: StateMachine, { namespace, key }: DocumentName): RequestedChange {
   const { contentType, sha256, source } = stored(machine, { namespace, key });
-  const content = { value: Buffer.from(source?.own ?? ''), contentType, sha256, part: 'own' } as const;
+  const content = { value: Buffer.from(source?.own ?? ''), contentType, sha256, part: 'own', isStored: true } as const;
   return { namespace, key, content, ifVersion: undefined, derived: true };
 }
 
@@ -84,6 +84,13 @@ function stored(machine: StateMachine, { namespace, key }: DocumentName): Config
       key,
     });
   return found;
+}
+
+function previousOf(machine: StateMachine, { namespace, key }: DocumentName): PreviousVersion | undefined {
+  const found = machine.config(namespace, key);
+  if (!found) return undefined;
+  const { value, contentType, source } = found;
+  return { value: new Uint8Array(value), contentType, layers: source?.layers.map(fullName) ?? [] };
 }
 
 /** Returns the merge rules to use, or undefined for the default, `patch`. */
@@ -139,6 +146,8 @@ class Plan {
       layers: isLayered ? layers.map(fullName) : undefined,
       merge: isLayered ? rulesOf(machine, change, content) : undefined,
       schemas: job.schemasOf(change),
+      isStored: content.isStored,
+      previous: isLayered || machine.rules.mergedAt(change) > 0 ? previousOf(machine, change) : undefined,
     });
   }
 

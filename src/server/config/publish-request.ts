@@ -22,6 +22,8 @@ export interface RequestedContent extends ConfigContent {
    * document.
    */
   readonly merge?: MergeRules | undefined;
+  /** With `own`: true if the own values come from a stored version or proposal, so this request did not write them. */
+  readonly isStored?: boolean | undefined;
 }
 
 export interface RequestedChange extends ConfigChange {
@@ -46,6 +48,7 @@ export function asRequested({ value, contentType, sha256, source }: ConfigConten
     part: 'own',
     layers: source.layers,
     merge: source.merge ?? 'patch',
+    isStored: true,
   };
 }
 

@@ -15,6 +15,17 @@ beforeEach(async () => {
 const json = async (name: string) => (await site.config.get(name))?.json();
 const openRelease = () => until('a release is open', async () => (await site.openReleases())[0]);
 
+it('gives the env type only to new documents', async () => {
+  await site.config.put('prod/web/.env.test', 'A=1', { contentType: '' });
+  write({
+    ...manifest('documents: {prod/web/.env.local: {file: a.env}, prod/web/.env.test: {file: a.env}}'),
+    'a.env': 'A=1',
+  });
+  await site.converge();
+  const stored = await Promise.all(['local', 'test'].map((name) => site.config.get(`prod/web/.env.${name}`)));
+  expect(stored).toMatchObject([{ contentType: 'text/x-env' }, { contentType: '', version: 1 }]);
+});
+
 describe('layers and schemas', () => {
   const layered = 'documents: {prod/app.json: {layers: [base/all.json]}}';
   const withSchema = manifest(layered, 'schemas: {prod/*: {file: app.schema.json}}');
@@ -34,6 +45,13 @@ describe('layers and schemas', () => {
     await site.converge();
     const [layer, dependent] = await Promise.all([site.config.get('base/all.json'), site.config.get('prod/app.json')]);
     expect([dependent?.json(), dependent?.version, dependent?.revision]).toEqual([{ a: 2, b: 2 }, 2, layer?.revision]);
+  });
+
+  it('reject a root that is not a mapping in the plan', async () => {
+    write(contents({ a: 1 }, [1]));
+    expect(await site.unchanged('plan shop')).toMatchObject(failure(4, /would replace all keys/));
+    write(contents([1], { a: 1, b: 1 }));
+    expect(await site.unchanged('plan shop')).toMatchObject(failure(4, /base\/all.json is not a mapping/));
   });
 
   it('accept a schema and a document that each reject the old version of the other', async () => {

@@ -2,7 +2,7 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'no
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import type { Command } from 'commander';
-import { contentTypeFor } from '../../../base/documents/content-type.js';
+import { contentTypeFor, contentTypeOfExtension } from '../../../base/documents/content-type.js';
 import { withoutComments } from '../../../base/json/comments.js';
 import { platform, spawnShell } from '../../../base/system/platform.js';
 import { decodeTextFile, strangeEncoding } from '../../../base/system/text-file.js';
@@ -78,7 +78,7 @@ function newDraft({ name, before, old }: Pick<Draft, 'name' | 'before' | 'old'>,
   if (before) checkHasValue(before);
   const contentType = options.contentType ?? before?.contentType ?? contentTypeFor(name.key);
   const syntax = /json|yaml/.exec(contentType)?.[0];
-  const extension = syntax && contentTypeFor(name.key) === '' ? `.${syntax}` : '';
+  const extension = syntax && contentTypeOfExtension(name.key) === '' ? `.${syntax}` : '';
   const fileName = `${name.namespace}-${name.key}`.replace(/[^\w.]/g, '-').slice(-100) + extension;
   const file = path.join(mkdtempSync(path.join(tmpdir(), 'quorate-edit-')), fileName);
   writeFileSync(file, old ?? '', { mode: 0o600 });

@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { contentTypeFor, declaredFormat } from '../../../base/documents/content-type.js';
+import { contentTypeFor, contentTypeOfExtension, formatOfName } from '../../../base/documents/content-type.js';
 import { checkHasValue } from '../../../client/config/document.js';
 import type { ConfigClient, MergeRules } from '../../../client/index.js';
 import { fullName } from '../../../core/model/config-keys.js';
@@ -17,6 +17,7 @@ import { addProposingOptions, isProposal, type ProposalOptions, propose } from '
 interface LayersOptions extends ChangeOptions, ProposalOptions {
   readonly none?: boolean;
   readonly merge?: MergeRules;
+  readonly contentType?: string;
 }
 
 export function layersCommand(terminal: Terminal): Command {
@@ -30,7 +31,8 @@ export function layersCommand(terminal: Terminal): Command {
     .option('--none', 'remove all layers; the document keeps its merged value')
     .addOption(
       mergeOption("merge rules: JSON Merge Patch, or Spring's precedence for separate files").conflicts('none'),
-    );
+    )
+    .option('--content-type <type>', 'content type of the document, which determines how it is merged');
   return addProposingOptions(addChangeOptions(command))
     .addHelpText(
       'after',
@@ -47,7 +49,9 @@ Examples:
     .action((name: DocumentName, layers: DocumentName[], options: LayersOptions, self: Command) => {
       if (options.none && layers.length > 0) self.error('error: specify either layers or --none, not both');
       return withClient(self, terminal, (session) =>
-        layers.length > 0 || options.none || options.merge ? set(name, layers, options, session) : show(name, session),
+        layers.length > 0 || options.none || options.merge || options.contentType
+          ? set(name, layers, options, session)
+          : show(name, session),
       );
     });
 }
@@ -77,7 +81,7 @@ async function set(
   const value = (options.none ? before?.value : await editableContent(before, session)) ?? '';
   const change = {
     ifVersion: options.ifVersion ?? before?.version ?? 0,
-    contentType: before?.contentType || (await typeOf(name, layers.at(-1), config)),
+    contentType: options.contentType || before?.contentType || (await typeOf(name, layers.at(-1), config)),
     part: options.none ? 'whole' : 'own',
     layers,
     merge: options.merge,
@@ -95,8 +99,9 @@ async function set(
   printMergeWarnings(published.merged, session);
 }
 
-/** Infers the content type from the key's extension, falling back to the layer's content type. */
+/** Infers the content type from the key, falling back to the layer's content type. */
 async function typeOf({ key }: DocumentName, layer: DocumentName | undefined, config: ConfigClient): Promise<string> {
-  if (declaredFormat({ key, contentType: '' })) return contentTypeFor(key);
-  return layer ? (await config.get(layer))?.contentType || contentTypeFor(layer.key) : '';
+  if (!layer) return formatOfName(key) ? contentTypeOfExtension(key) : '';
+  if (formatOfName(key)) return contentTypeFor(key);
+  return (await config.get(layer))?.contentType || contentTypeOfExtension(layer.key);
 }

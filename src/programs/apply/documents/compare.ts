@@ -1,5 +1,5 @@
 /** Compares the documents of a directory with those of the cluster. */
-import { contentTypeFor } from '../../../base/documents/content-type.js';
+import { contentTypeFor, contentTypeOfExtension } from '../../../base/documents/content-type.js';
 import { type DocumentProperty, differencesBetween } from '../../../base/documents/document-differences.js';
 import type { MergeRules } from '../../../base/documents/merge-rules.js';
 import { decodeTextFile } from '../../../base/system/text-file.js';
@@ -47,7 +47,7 @@ export function desiredDocument(
   const value = secret?.isKnown ? secret.bytes() : file?.bytes;
   if (value) checkConfigValue(value);
   if (file && !verbatim) checkMerged(file.bytes);
-  const contentType = spec.contentType ?? contentTypeFor(name);
+  const contentType = spec.contentType ?? impliedType(name, current);
   checkLabel(contentType, 'contentType');
   const isLayered = layers.length > 0;
   return {
@@ -59,6 +59,12 @@ export function desiredDocument(
     merge: isLayered ? (spec.merge ?? usualMerge ?? 'patch') : undefined,
     verbatim: verbatim || secret !== undefined,
   };
+}
+
+/** Only a new `.env.production` gets the env type: a stored one would change its merged value with it. */
+function impliedType(name: string, current: ConfigDocument | undefined): string {
+  const type = contentTypeFor(name);
+  return !current || current.contentType === type ? type : contentTypeOfExtension(name);
 }
 
 function checkMerged(bytes: Uint8Array): void {

@@ -8,7 +8,7 @@ import { covers } from '../../../base/documents/key-pattern.js';
 import { mergeWarnings } from '../../../base/documents/merge-warnings.js';
 import { QuorateError } from '../../../base/errors.js';
 import { limits } from '../../../base/limits.js';
-import type { Candidate, JobDocument, JobSchema } from '../../../content/jobs.js';
+import type { Candidate, JobDocument, JobSchema, PreviousVersion } from '../../../content/jobs.js';
 import { runJob } from '../../../content/work.js';
 import { CommandError } from '../../../terminal/exit-codes.js';
 import { documentName } from '../../../terminal/parse.js';
@@ -17,7 +17,7 @@ import { namespaceKind } from '../kinds/namespace.js';
 import { schemaKind } from '../kinds/schema.js';
 import type { Outcome } from '../resource-kind.js';
 import type { DocumentGraph } from './graph.js';
-import type { StoredDocuments } from './stored.js';
+import { layersOf, type StoredDocuments } from './stored.js';
 
 interface Result extends JobDocument {
   /** False for a secret that the plan skips. */
@@ -59,10 +59,11 @@ export class Results {
     const names = this.affected.has(name) ? this.graph.layersAfter(name) : [];
     if (!own || names.length === 0) return own;
     const layers = await Promise.all(names.map((layer) => this.layer(layer)));
-    const merged = run([...layers, { ...own, layers: names }]).get(name);
+    const merging = { ...own, isStored: !this.graph.changes.has(name), previous: await this.previous(name) };
+    const merged = run([...layers, { ...merging, layers: names }]).get(name);
     const { value, quotedKeys } = present(merged, 'a layered document has a result');
     this.warnings.push(...mergeWarnings({ name, quotedKeys }));
-    return { ...own, value };
+    return { ...merging, value };
   });
 
   /** @throws QuorateError SCHEMA_MISMATCH, DOCUMENT_MALFORMED */
@@ -71,7 +72,10 @@ export class Results {
     const rules = await this.rulesOf(namespace);
     const schemas = rules.schemas.filter((schema) => covers(schema.name.slice(namespace.length + 1), key));
     const result = await this.of(name);
-    if (result?.isKnown && (schemas.length > 0 || rules.checksSyntax)) run([{ ...result, schemas }]);
+    if (!result?.isKnown || (schemas.length === 0 && !rules.checksSyntax)) return;
+    // A new schema tolerates no stored violations.
+    const isStored = result.isStored && schemas.every((schema) => rules.before.get(schema.name)?.text === schema.text);
+    run([{ ...result, schemas, isStored }]);
   }
 
   /** Returns the rules that are in force while the documents are published. */
@@ -82,7 +86,11 @@ export class Results {
       const text = (schema.skipExisting ? before.get(name) : schema)?.text;
       return text === undefined ? [] : [{ name, text }];
     });
-    return { schemas, checksSyntax: (await outcome.before(namespaceKind, namespace)).get(namespace)?.checkSyntax };
+    return {
+      schemas,
+      before,
+      checksSyntax: (await outcome.before(namespaceKind, namespace)).get(namespace)?.checkSyntax,
+    };
   });
 
   private async layer(name: string): Promise<Result> {
@@ -92,7 +100,13 @@ export class Results {
         `its layer ${name} ${this.graph.changes.has(name) ? 'would be deleted' : 'does not exist'}`,
       );
     if (found.confidential) throw new CommandError(`${name} is a secret, so it cannot be a layer`);
-    return found;
+    return this.affected.has(name) ? { ...found, previous: await this.previous(name) } : found;
+  }
+
+  private async previous(name: string): Promise<PreviousVersion | undefined> {
+    const head = await this.stored.head(name);
+    if (!head || head.secret) return undefined;
+    return { value: await this.stored.value(head), contentType: head.contentType, layers: layersOf(head) };
   }
 
   /** Returns the own values of a document that is merged again, and the value of any other. */
