@@ -108,7 +108,8 @@ describe.each([
       output: expect.stringContaining('+  pool: 20'),
     });
     expect(await copy('a.yaml --path db.pool --path /db/old')).toMatchObject({ code: 0, errors: '' });
-    expect(await live('a.yaml')).toBe('\uFEFF# ours\r\ndb:\r\n  host: live\r\n  pool: 20\r\n  old: 1\r\n');
+    const copied = Buffer.from((await to.get('live/a.yaml'))?.value ?? []).toString();
+    expect(copied).toBe('\uFEFF# ours\r\ndb:\r\n  host: live\r\n  pool: 20\r\n  old: 1\r\n');
     expect(await copy('a.yaml --path db.pool')).toMatchObject({
       code: 0,
       output: expect.stringContaining('nothing to copy'),
