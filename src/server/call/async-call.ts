@@ -6,7 +6,7 @@
 import type { Steps } from '../../base/async/steps.js';
 import type { Command } from '../../core/machine/commands/all.js';
 import type { Outcome } from '../../core/machine/types.js';
-import type { Call } from './call.js';
+import { type Call, staleRead } from './call.js';
 
 /**
  * Keeps the call open while the handler runs, and fails it if the handler rejects. Check permissions before calling
@@ -20,6 +20,11 @@ export function runAsync<Res>(call: Call<Res>, handler: () => Promise<void>): vo
 /** Resolves when reads are linearizable. The caller's permissions are checked again. */
 export function readBarrier<Res>(call: Call<Res>): Promise<void> {
   return new Promise((resolve) => call.over || call.readAt(undefined, () => resolve()));
+}
+
+/** Resolves when this member may serve a stale read, which needs no quorum unless the member is behind. */
+export function waitUntilReadable<Res>(call: Call<Res>): Promise<void> {
+  return new Promise((resolve) => call.over || call.readAt(staleRead, () => resolve()));
 }
 
 /** Resolves to the result of long work, which shares the event loop (see Call.inSteps). */

@@ -2,7 +2,7 @@ import { limits } from '../../../base/limits.js';
 import { need } from '../../../core/model/grant.js';
 import { isBakeOnly } from '../../../core/model/releases/release.js';
 import { checkAtMost, invalidField } from '../../../core/model/validate.js';
-import { runAsync } from '../../../server/call/async-call.js';
+import { runAsync, waitUntilReadable } from '../../../server/call/async-call.js';
 import type { UnaryCall } from '../../../server/call/unary-call.js';
 import { PeerQuerier } from '../../../server/peer-query/peer-querier.js';
 import { mayHaveClients } from '../../../server/peer-query/unresponsive-members.js';
@@ -22,6 +22,7 @@ export function onListCandidates(
   checkAtMost('keys', asked.length, 'entries', limits.changesPerPublish);
   for (const key of asked) requireDocument(call, { namespace, key });
   runAsync(call, async () => {
+    await waitUntilReadable(call);
     const documents = asked.map((key) => ({ namespace, key }));
     const keys = keysWithDependents(call.machine, namespace, documents).filter((key) =>
       call.permissions.allows(need.document('read', namespace, key)),

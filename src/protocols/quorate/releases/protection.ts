@@ -5,7 +5,7 @@ import { namesBelow, need } from '../../../core/model/grant.js';
 import { syncNamespace } from '../../../core/model/registry-keys.js';
 import { checkNamespace } from '../../../core/model/validate.js';
 import type { Access } from '../../../server/call/access.js';
-import { runAsync } from '../../../server/call/async-call.js';
+import { runAsync, waitUntilReadable } from '../../../server/call/async-call.js';
 import { headerOf } from '../../../server/call/header.js';
 import type { UnaryCall } from '../../../server/call/unary-call.js';
 import { clusterReaders, type DocumentReader } from '../../../server/config/readers/cluster-readers.js';
@@ -29,6 +29,7 @@ export function onListProtection(
     need.some(namespace ? need.documents('read', namespace, '') : { kind: 'config', verb: 'read', ...namesBelow('') }),
   );
   runAsync(call, async () => {
+    await waitUntilReadable(call);
     const mayRead = (each: string, key: string) => call.permissions.allows(need.document('read', each, key));
     const { readers, silent, truncated } = await clusterReaders(call.replica, { namespace, withEnded: true }, mayRead);
     const groups = new Groups();
