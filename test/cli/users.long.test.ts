@@ -96,7 +96,7 @@ describe('auth enable', () => {
     for (const each of [api, other]) await done(`config put prod/a 1 --endpoints ${addressOf(each)}`);
     const report = await done('auth enable --dry-run').finally(() => other.stop());
     expect(report).toMatch(
-      /\(UTC\)\n.*ConfigService\/History +2 .*\n(?:.*ConfigService\/List.*\n)*127.0.0.1 +quorate +\S+ConfigService\/Put +2 .*\nn1 has counted requests only since/,
+      /\(UTC\)\n.*ConfigService\/History +2 .*\n(?:.*ConfigService\/List.*\n)*127.0.0.1 +quorate +\S+ConfigService\/Put +2 .*\n.*ProposalService\/List.*\nn1 has counted requests only since/,
     );
     expect(report).toContain('n3 did not respond');
     expect(report).toContain('(role anonymous): metrics');

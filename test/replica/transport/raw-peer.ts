@@ -13,12 +13,16 @@ import {
   type ServerReadableStream,
   type ServiceError,
 } from '@grpc/grpc-js';
+import { MIN_LEVEL } from '../../../src/base/levels.js';
 import type { SentMetadata } from '../../../src/replica/transport/handshake.js';
 import { Envelope, peerService } from '../../../src/wire/proto/gen/internal.js';
 
 export type Cleanups = (() => unknown)[];
 
 const same = (bytes: Buffer) => bytes;
+
+/** The least that a peer must say when it accepts a stream. */
+const acceptance = { 'quorate-level': String(MIN_LEVEL) };
 
 export interface RawStream {
   readonly call: ClientWritableStream<Buffer>;
@@ -68,7 +72,7 @@ export async function countingPeer(address: string, cleanups: Cleanups): Promise
       exchange(call: ServerReadableStream<Buffer, Buffer>) {
         call.on('error', () => undefined);
         call.on('data', (bytes: Buffer) => envelopes.push(Envelope.decode(bytes).messages.length));
-        call.sendMetadata(new Metadata());
+        call.sendMetadata(Metadata.fromHttp2Headers(acceptance));
       },
     },
   );
@@ -110,7 +114,7 @@ export async function spawnPeer(address: string, cleanups: Cleanups): Promise<Ch
     const server = new grpc.Server();
     server.addService(
       ${definition},
-      { exchange: (call) => { call.on('error', () => {}); call.resume(); call.sendMetadata(new grpc.Metadata()); } },
+      { exchange: (call) => { call.on('error', () => {}); call.resume(); call.sendMetadata(grpc.Metadata.fromHttp2Headers(${JSON.stringify(acceptance)})); } },
     );
     server.bindAsync('${address}', grpc.ServerCredentials.createInsecure(), () => console.log('up'));
   `;
@@ -134,7 +138,7 @@ export async function threadedPeer(address: string, cleanups: Cleanups): Promise
       { exchange: (call) => {
           call.on('error', () => {});
           call.on('data', () => { Atomics.add(workerData, 0, 1); Atomics.notify(workerData, 0); });
-          call.sendMetadata(new grpc.Metadata());
+          call.sendMetadata(grpc.Metadata.fromHttp2Headers(${JSON.stringify(acceptance)}));
       } },
     );
     server.bindAsync('${address}', grpc.ServerCredentials.createInsecure(), () => parentPort.postMessage('up'));

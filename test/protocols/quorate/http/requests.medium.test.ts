@@ -27,7 +27,7 @@ it.each([
   ['PUT /documents/a/b', '{"value":"a"}', /value must be \{"text"/],
   ['PUT /documents/a/b', '{"value":{"text":""},"if_version":1}', /unknown field "if_version"/],
   ['PUT /documents/a/b', '['.repeat(1e6), /not exceed 65536 bytes, excluding/],
-  ['PUT /documents/a/b', Buffer.from('{"value":{"text":"ä"}}', 'latin1'), /Windows-1252/],
+  ['PUT /documents/a/b', Buffer.from('{"value":{"text":"ä"}}', 'latin1'), /is not UTF-8/],
   ['POST /session', '{"password":secret}', /^the request body is not valid JSON$/],
   ['POST /session', ' '.repeat(70_000), /not exceed 65536 bytes/],
 ])('explains the error in %s (%#)', async (line, body, message) => {
