@@ -1,9 +1,10 @@
-/** Warns about changes that look like mistakes, and in a terminal asks before they are made. */
+/** Warns about changes that look like mistakes. A terminal is asked, and a script is stopped if the result would be wrong. */
 import { Option } from 'commander';
 import { concurrently } from '../base/async/concurrently.js';
 import { mistypedName } from '../base/text/nearest-name.js';
 import { fullName } from '../core/model/config-keys.js';
 import { confirmed } from '../terminal/auth/prompts.js';
+import { CommandError, CommandExit } from '../terminal/exit-codes.js';
 import { counted, escapeControls } from '../terminal/output/table.js';
 import type { DocumentName } from '../terminal/parse.js';
 import { readableKeys } from '../terminal/readable-keys.js';
@@ -18,7 +19,7 @@ export interface ConfirmOptions {
 }
 
 export function yesOption(): Option {
-  return new Option('--yes', 'do not ask for confirmation after a warning');
+  return new Option('--yes', 'confirm a risky change without being asked');
 }
 
 /** Returns true if a person reads the output and can be asked. Anything else counts as a script. */
@@ -32,15 +33,22 @@ const localRead = { consistency: 'serializable' } as const;
 
 export class Risks {
   private isFound = false;
+  private readonly harms: string[] = [];
 
   constructor(
     private readonly session: Session,
     private readonly terminal: Terminal,
   ) {}
 
-  /** Records a risk whose warning has been printed already. */
+  /** Records a hint whose warning has been printed already. It does not stop a script. */
   note(): void {
     this.isFound = true;
+  }
+
+  /** Records a wrong result whose warning has been printed already. It stops a script that has no --yes. */
+  block(reason: string): void {
+    this.harms.push(escapeControls(reason));
+    this.note();
   }
 
   warn(text: string): void {
@@ -69,8 +77,11 @@ export class Risks {
     if (key) this.warn(`there is no document ${fullName(name)} yet; did you mean ${fullName({ ...name, key })}?`);
   }
 
-  /** Warns about each document that has consumers. */
-  async checkDeletions(names: readonly DocumentName[]): Promise<void> {
+  /**
+   * Warns about each document that has consumers.
+   * @param blocks false if nothing may stop a script
+   */
+  async checkDeletions(names: readonly DocumentName[], blocks = true): Promise<void> {
     const { config } = this.session.client;
     const uses = await concurrently(names, async (name) => {
       const uptake = await optionalRead(config.consumers(name));
@@ -82,16 +93,30 @@ export class Risks {
       const named = [...new Set(uptake.consumers.map((each) => each.name))].filter(Boolean);
       const examples = named.length > 0 ? `, including ${named.slice(0, namedConsumers).join(', ')}` : '';
       this.warn(`${fullName(name)} is in use by ${counted(uptake.total, 'consumer')}${examples}`);
+      if (blocks) this.block(`this would delete ${fullName(name)}, which is in use`);
     }
   }
 
   /**
    * Asks if a risk was found. Scripts are never asked, even if they run in a terminal with their output captured.
-   * @throws CommandError if the user declines
+   * @throws CommandError if the user declines, or a script would get a wrong result
    */
   async confirm(question: string, { yes, dryRun }: ConfirmOptions): Promise<void> {
     const { session, terminal } = this;
-    if (this.isFound && !yes && !dryRun && isAttended(session, terminal)) await confirmed(question, session);
+    if (!this.isFound || yes || dryRun) return;
+    if (!(isAttended(session, terminal) && (await confirmed(question, session)))) this.rejectHarm();
+  }
+
+  /** Like `confirm`, but asks even if no risk was found. */
+  async review(question: string, { yes }: ConfirmOptions): Promise<void> {
+    if (!yes && !(await confirmed(question, this.session))) this.rejectHarm();
+  }
+
+  private rejectHarm(): void {
+    const [first, ...others] = this.harms;
+    if (first === undefined) return;
+    const more = others.length > 0 ? ` (and ${others.length} more)` : '';
+    throw new CommandError(`nothing was changed: ${first}${more}; confirm with --yes`, CommandExit.PRECONDITION);
   }
 
   private async hasDocuments(namespace: string): Promise<boolean> {

@@ -30,6 +30,8 @@ export interface UndoFlags {
   readonly isWide?: boolean;
   /** Returns the reason to reject the previewed undo, if there is one. */
   readonly objection?: (preview: UndoPlan) => string | undefined;
+  /** True for `config rollback`, which deletes even a document in use, because nothing may delay it. */
+  readonly isRollback?: boolean;
   readonly author?: string | undefined;
   readonly comment?: string | undefined;
   readonly commit?: string | undefined;
@@ -63,7 +65,10 @@ export async function runUndo(send: Send, flags: UndoFlags, session: Session, te
   const taken = preview.steps.filter(({ blocked }) => !blocked);
   if (taken.some(isRisky) || (splitsChange(preview) && !flags.only) || isWidened) risks.note();
   const deletions = taken.filter(({ kind, action }) => kind === 'document' && action === 'delete');
-  await risks.checkDeletions(deletions.map(({ namespace, name }) => ({ namespace, key: name })));
+  await risks.checkDeletions(
+    deletions.map(({ namespace, name }) => ({ namespace, key: name })),
+    !flags.isRollback,
+  );
   if (objection) return printResult(preview, () => `dry run: the undo would be refused: ${escapeControls(objection)}`);
   if (dryRun) {
     const outcome = isRefused ? `would be refused${remedyOf(preview, flags)}` : `would make ${extentText(preview)}`;

@@ -1,4 +1,4 @@
-/** Changes that look like mistakes: a terminal is asked, and a script gets a warning. */
+/** Changes that may be mistakes: a terminal is asked, and a script gets a warning. See also questions.medium.test.ts. */
 import { rmSync } from 'node:fs';
 import path from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
@@ -26,8 +26,6 @@ describe.each([
   ['config release prod/usd 1 --manual', 'there is no document prod/usd yet; did you mean prod/used?'],
   ['service register Prod/web 127.0.0.1:1 --detach', 'did you mean prod?'],
   ['config rollback prod/used --to 1h', 'prod/used is in use by 1 consumer'],
-  ['config delete prod/used', 'prod/used is in use by 1 consumer'],
-  ['config propose prod/used --delete --at +1h', 'prod/used is in use by 1 consumer'],
 ])('%s', (line, warning) => {
   const errors = expect.stringContaining(warning);
 

@@ -342,7 +342,7 @@ it('names the instances with an invalid address until they are corrected or remo
   expect(await seenWith('service read prod/db')).toMatchObject({ conditions: [] });
 });
 
-it('asks or warns before it shortens a freeze', async () => {
+it('asks before it shortens a freeze', async () => {
   const { quorate } = await startMember();
   const freeze = (until: string, ...typed: string[]) =>
     quorate(`config freeze prod --until ${until} --comment x --json`, typed);
@@ -351,8 +351,12 @@ it('asks or warns before it shortens a freeze', async () => {
   await freeze('+30m');
   expect((await freeze('+1h', 'n')).errors).not.toContain('shortens');
   expect(await freeze('+5m', 'n')).toMatchObject({ code: 1 });
+  expect(await freeze('+5m')).toMatchObject({ code: 4 });
   expect(await minutesLeft()).toBeGreaterThan(30);
-  expect(await freeze('+5m')).toMatchObject({ code: 0, errors: expect.stringContaining('warning: this shortens') });
+  expect(await freeze('+5m --yes')).toMatchObject({
+    code: 0,
+    errors: expect.stringContaining('warning: this shortens'),
+  });
   expect(await minutesLeft()).toBeLessThan(10);
 });
 

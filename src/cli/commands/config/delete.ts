@@ -19,7 +19,7 @@ export function deleteCommand(terminal: Terminal): Command {
     .addHelpText(
       'after',
       `
-A document that has consumers causes a warning on standard error. In a terminal, you must then confirm.
+If the document has consumers, you must confirm. A script needs --yes, or exits with 4.
 
 Examples:
   quorate config delete prod/db/url

@@ -6,7 +6,6 @@ import { closestMatch } from '../../../base/documents/key-pattern.js';
 import { QuorateError } from '../../../base/errors.js';
 import { strangeEncoding } from '../../../base/system/text-file.js';
 import type { ConfigClient, PublishChange, ReleasePolicy } from '../../../client/index.js';
-import { confirmed } from '../../../terminal/auth/prompts.js';
 import { callCommand } from '../../../terminal/call.js';
 import { startChange } from '../../../terminal/change.js';
 import { CommandError, CommandExit } from '../../../terminal/exit-codes.js';
@@ -75,7 +74,7 @@ export function pushCommand(terminal: Terminal): Command {
   const command = withFolderArguments(callCommand('push', 'publish the changed files in a directory'))
     .option('--delete', 'also delete the documents whose files were deleted')
     .option('--diff', 'show a diff (default in a terminal and with --dry-run)')
-    .option('--yes', 'skip the confirmation prompt')
+    .option('--yes', 'skip the confirmation prompt; a script needs it to delete a document in use')
     .option(
       '--force',
       'publish every file that differs, and with --delete delete every document without a file; also required to push to a different cluster or prefix than you pulled from',
@@ -149,15 +148,16 @@ async function push(
   await risks.checkNamespaces(namesOf('add').map(({ namespace }) => namespace));
   await risks.checkDeletions(namesOf('delete'));
   await warnOfReleases(folder, pending, session, terminal);
-  if (conflicts === 0 && pending.length > 0 && isRelease(options)) return release(pending, options, session, terminal);
+  if (conflicts === 0 && pending.length > 0 && isRelease(options))
+    return release(pending, risks, options, session, terminal);
   if (conflicts === 0) await validateUpFront(pending, options, session);
   const applied = !options.dryRun && conflicts === 0;
   if (applied && pending.length > 0 && isProposal(options)) {
-    if (!options.yes) await confirmed(`Propose ${counted(pending.length, 'change')}?`, session);
+    await risks.review(`Propose ${counted(pending.length, 'change')}?`, options);
     return propose(session, pending.map(publishChange), options);
   }
   if (applied) {
-    if (pending.length > 0 && !options.yes) await confirmed(`Publish ${counted(pending.length, 'change')}?`, session);
+    if (pending.length > 0) await risks.review(`Publish ${counted(pending.length, 'change')}?`, options);
     try {
       await publish(pending, base, options, session, terminal);
     } finally {
@@ -240,6 +240,7 @@ function isRelease(options: PushOptions): boolean {
 /** The directory records nothing, because the release may be rolled back. The next push or pull sees the outcome. */
 async function release(
   pending: readonly Pushed[],
+  risks: Risks,
   options: PushOptions,
   session: Session,
   terminal: Terminal,
@@ -250,7 +251,7 @@ async function release(
   const preview = await config.releases.preview(changes, releaseOptions).catch(rethrowWithFlagNames);
   for (const warning of warningsOf(preview, options)) terminal.writeError(warning);
   if (options.dryRun) return session.printResult(preview, () => previewText(preview));
-  if (!options.yes) await confirmed(`Release ${counted(pending.length, 'change')}?`, session);
+  await risks.review(`Release ${counted(pending.length, 'change')}?`, options);
   await reportRelease(await config.releases.begin(changes, releaseOptions), options, session, terminal);
 }
 

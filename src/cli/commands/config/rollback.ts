@@ -90,7 +90,8 @@ function withPreview(
   // Members of 0.11.0 do not reject this themselves.
   const objection = ({ steps }: UndoPlan) =>
     options.to === undefined ? repeatedRollback({ namespace, key }, steps) : undefined;
-  return runUndo(send, { ...options, force: options.replace, isWide: isFolder, objection }, session, terminal);
+  const flags = { ...options, force: options.replace, isWide: isFolder, isRollback: true, objection };
+  return runUndo(send, flags, session, terminal);
 }
 
 /** Asks the planner what the rollback would do. If the cluster or the caller cannot, the history tells part of it. */

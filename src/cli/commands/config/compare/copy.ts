@@ -4,7 +4,6 @@ import { QuorateError } from '../../../../base/errors.js';
 import { limits } from '../../../../base/limits.js';
 import { addedReferences } from '../../../../base/promotion/rules.js';
 import type { ComparedDocument, Copied, CopyOptions } from '../../../../client/index.js';
-import { confirmed } from '../../../../terminal/auth/prompts.js';
 import { callCommand } from '../../../../terminal/call.js';
 import { CommandError, CommandExit } from '../../../../terminal/exit-codes.js';
 import { changeJson, changeLine, takesEffect, warn } from '../../../../terminal/folder/changes.js';
@@ -59,7 +58,7 @@ export function copyCommand(terminal: Terminal): Command {
     )
     .option('--dry-run', 'show what would change and check it, without changing anything')
     .option('--diff', 'show a diff (default in a terminal and with --dry-run)')
-    .option('--yes', 'skip the confirmation prompt')
+    .option('--yes', 'skip the confirmation prompt; a script needs it to delete a document in use')
     .option('--delete', 'also delete the documents, or with --path the values, that exist only in the target')
     .option('--secrets', 'also copy, replace or delete secrets whose keys you did not name')
     .option('--force', 'allow new "$secret" references from the target to secrets of the source')
@@ -136,7 +135,8 @@ async function copy(
   const changed = pending.map(({ name }) => name);
   await checkTemporary(session, changed, options);
   const deleted = pending.filter(({ action }) => action === 'delete');
-  await new Risks(session, terminal).checkDeletions(deleted.map(({ name }) => documentName(name)));
+  const risks = new Risks(session, terminal);
+  await risks.checkDeletions(deleted.map(({ name }) => documentName(name)));
   const request = await requestOf(options, session);
   const edits = pending.flatMap(({ edit }) => edit?.change ?? []);
   const documents = pending.map(({ document }) => document);
@@ -151,7 +151,7 @@ async function copy(
   printMergeWarnings(merged, terminal);
   const [verb, participle] = verbsOf(request);
   if (options.dryRun) return session.printResult({ ...result, merged }, () => `${what} would be ${participle}`);
-  if (!options.yes) await confirmed(`${verb} ${what} in ${target}?`, session);
+  await risks.review(`${verb} ${what} in ${target}?`, options);
   const copied = await send(false);
   session.printResult({ ...result, ...copied, proposal: copied.proposal && proposalJson(copied.proposal) }, () =>
     outcomeText(copied, what, pending[0]?.name ?? ''),

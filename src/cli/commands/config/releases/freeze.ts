@@ -2,12 +2,12 @@ import type { Command } from 'commander';
 import { omissions } from '../../../../base/change-kinds.js';
 import { parseDuration } from '../../../../base/text/duration.js';
 import { describeInstant, parseInstant } from '../../../../base/text/instant.js';
-import { confirmed } from '../../../../terminal/auth/prompts.js';
 import { callCommand } from '../../../../terminal/call.js';
 import { freezeText } from '../../../../terminal/output/release-text.js';
 import { namespaceName } from '../../../../terminal/parse.js';
 import { withClient } from '../../../../terminal/session.js';
 import type { Terminal } from '../../../../terminal/terminal.js';
+import { Risks } from '../../../risks.js';
 
 interface Options {
   readonly until: string;
@@ -25,7 +25,7 @@ export function freezeCommand(terminal: Terminal): Command {
       'after',
       `
 Only administrators can freeze a namespace. Freezing it again replaces the end and the reason. If that shortens the
-freeze, there is a warning on standard error, and in a terminal you must confirm.
+freeze, you must confirm. A script needs --yes, or exits with 4.
 
 Rollbacks, "quorate undo", registrations, drains and --override still work. "quorate status" shows the freeze. Raw keys
 belong to no namespace, so etcd, Consul KV and ZooKeeper clients can still write them.
@@ -34,7 +34,8 @@ Example:
   quorate config freeze prod --until +2h --comment "incident 4711"`,
     )
     .action((namespace: string, { until, comment: reason, yes }: Options, self: Command) =>
-      withClient(self, terminal, async ({ client, format, currentUser, printResult, askAboutCluster }) => {
+      withClient(self, terminal, async (session) => {
+        const { client, format, currentUser, printResult } = session;
         const end = parseDuration(until) === undefined ? until : `+${until}`;
         const endMs = parseInstant(end, 'until', Date.now());
         const longer = (await client.config.policies.freezes()).find(
@@ -42,7 +43,9 @@ Example:
         );
         if (longer) {
           terminal.writeError(`warning: this shortens the current freeze: ${freezeText(longer)}`);
-          if (!yes) await confirmed(`End it at ${describeInstant(endMs, Date.now())} instead?`, { askAboutCluster });
+          const risks = new Risks(session, terminal);
+          risks.block('this would shorten the current freeze');
+          await risks.review(`End it at ${describeInstant(endMs, Date.now())} instead?`, { yes });
         }
         const freeze = await client.config.policies.freeze(namespace, {
           reason,
