@@ -7,9 +7,10 @@ import { usage } from '../terminal/exit-codes.js';
  * @throws CommandError if a selector ends in a slash
  */
 export function rejectTrailingSlash(selectors: readonly string[], action: string): void {
-  const open = selectors.find((selector) => selector.endsWith('/'));
-  if (open !== undefined)
-    throw usage(
-      `${open} ends in a slash, as if a shell variable were unset; if ${action} should cover all of it, write ${open.replace(/\/+$/, '')}`,
-    );
+  const open = selectors.filter((selector) => selector.endsWith('/'));
+  if (open.length === 0) return;
+  const fixed = open.map((selector) => selector.replace(/\/+$/, '')).join(' and ');
+  throw usage(
+    `${open[0]} ends in a slash, as if a shell variable were unset; if ${action} should cover all of it, write ${fixed}`,
+  );
 }

@@ -160,6 +160,8 @@ describe('an unset variable', () => {
     expect(await quorate(line.replaceAll('/ ', ' '))).toMatchObject(ok);
   });
 
+  it('gets advice for each slash', () => expectRejected('config copy qa/ prod/ --delete', 2, 'write qa and prod'));
+
   it.each(['config copy qa/ prod/', 'config push conf prod/', 'config copy qa/ prod/ apps/web --delete'])(
     'is not assumed in "%s"',
     async (line) => {

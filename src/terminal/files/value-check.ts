@@ -4,7 +4,7 @@ import { withoutComments } from '../../base/json/comments.js';
 import { decodeTextFile } from '../../base/system/text-file.js';
 import { bomEncoding } from '../../base/text/byte-order-mark.js';
 import { CommandError, CommandExit } from '../exit-codes.js';
-import { counted, escapeControls } from '../output/table.js';
+import { escapeControls } from '../output/table.js';
 import type { Terminal } from '../terminal.js';
 import { encodingProblem, formatToCheck, isBlank, likelyMistakes, syntaxProblem, type Value } from './syntax.js';
 
@@ -65,7 +65,7 @@ export async function checkValues(values: readonly NewValue[], options: CheckOpt
     else for (const mistake of await likelyMistakes(value)) terminal.writeError(`warning: ${name}: ${mistake}`);
   }
   if (rejected === 0) return;
-  const documents = `the ${counted(rejected, 'document')} listed above`;
+  const documents = `the ${rejected === 1 ? 'document' : `${rejected} documents`} listed above`;
   throw new CommandError(
     `nothing was published: ${options.strict ? `--strict rejects ${documents}` : `fix ${documents}, or add --unchecked if that is intended`}`,
     CommandExit.PRECONDITION,
