@@ -202,7 +202,7 @@ describe('a stream to the peer port', () => {
     [
       'from an older version',
       () => handshakeMetadata({ ...handshake(), level: 1, maxLevel: 1 }),
-      /the cluster is at feature level \d+, but n2 runs a version of Quorate that supports only feature level 1: upgrade n2/,
+      /n2 runs a version of Quorate that supports only feature level 1, .*: stop all members, upgrade them, and start them again/,
     ],
     [
       'for another member',

@@ -35,8 +35,7 @@ export const polling = {
         .array(count)
         .describe('Successful requests under 4 ms, 8 ms and so on to 16,384 ms, and longer ones.'),
     })
-    .optional()
-    .describe('Send this only if the last response had `acceptsOutcomes`.'),
+    .optional(),
   exit: z
     .strictObject({ cause: z.enum(['orderly', 'crash', 'unknown']), reason: z.string().optional() })
     .optional()
