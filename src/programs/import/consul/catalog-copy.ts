@@ -100,6 +100,13 @@ export class CatalogCopy {
           'services whose node has moved to the cluster, but fails a check in Consul',
           nameOf(services, key),
         );
+    const copies = [...wanted].filter(([key]) => services.markers.get(key) !== 'moved');
+    for (const name of [...new Set(copies.map(([, { service }]) => service.Service))].sort())
+      if (source.mixedSpellings.has(name))
+        comparison.differences.add(
+          'services that the cluster splits because their names differ in case; register them with one spelling',
+          name,
+        );
     if (!source.isComplete) return;
     for (const key of nodes.entries.keys())
       if (!source.nodes.has(key) && nodes.markers.get(key) === 'copy') reportLeftover(nodes, key, comparison);

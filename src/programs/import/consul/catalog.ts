@@ -51,6 +51,8 @@ export interface Catalog {
   readonly nodes: ReadonlyMap<string, CatalogNode>;
   /** Keyed by serviceKey. */
   readonly services: ReadonlyMap<string, CatalogService>;
+  /** Service names that the source treats as one service, although they differ in case. */
+  readonly mixedSpellings: ReadonlySet<string>;
   readonly filtered: boolean;
   /** The Consul index of each catalog list, keyed by path. */
   readonly indexes: ReadonlyMap<string, number>;
@@ -81,9 +83,14 @@ export async function readCatalog(server: ConsulServer): Promise<Catalog> {
   const allChecks = await list('health/state/any', listOf(checkSchema));
 
   const nodes = new Map(allNodes.map((node): [string, CatalogNode] => [node.Node, { node, checks: [] }]));
-  for (const check of allChecks) if (check.ServiceID === '') nodes.get(check.Node)?.checks.push(check);
+  // Consul ignores case in node names, and a check keeps its own spelling. Quorate may have a node for each spelling.
+  const byLowercase = new Map([...nodes].map(([name, node]) => [name.toLowerCase(), node]));
+  for (const check of allChecks)
+    if (check.ServiceID === '')
+      (nodes.get(check.Node) ?? byLowercase.get(check.Node.toLowerCase()))?.checks.push(check);
   const services = new Map<string, CatalogService>();
   const servers = new Set<string>();
+  const mixedSpellings = new Set<string>();
   await forEachConcurrently(names, async (name) => {
     const response = await server.get(`health/service/${pathOf(name)}`, entriesSchema);
     filtered ||= response.filtered;
@@ -92,13 +99,18 @@ export async function readCatalog(server: ConsulServer): Promise<Catalog> {
       // The node may have been registered after the list of nodes was read.
       if (!nodes.has(node.Node))
         nodes.set(node.Node, { node, checks: checks.filter(({ ServiceID }) => ServiceID === '') });
-      if (name === membersService) servers.add(node.Node);
-      else services.set(serviceKey(node.Node, service.ID), { node, service, checks: own });
+      if (service.Service === membersService) {
+        servers.add(node.Node);
+        continue;
+      }
+      services.set(serviceKey(node.Node, service.ID), { node, service, checks: own });
+      if (name !== membersService && name !== service.Service && name.toLowerCase() === service.Service.toLowerCase())
+        mixedSpellings.add(service.Service);
     }
   });
   for (const { node } of services.values()) servers.delete(node.Node);
   for (const name of servers) nodes.delete(name);
-  return { nodes, services, filtered, indexes };
+  return { nodes, services, mixedSpellings, filtered, indexes };
 }
 
 /** Resolves when a node, service or check has changed since the catalog was read, or after the wait time. */

@@ -47,6 +47,7 @@ function consulEndpoints(text: string): string[] {
 }
 
 export function consulServers(flags: ConsulFlags, environment: NodeJS.ProcessEnv): ConsulServers {
+  checkDefaultScope(environment);
   const { fromConsul, consulCacert, consulCert, consulKey } = flags;
   const given = typeof fromConsul === 'object' ? fromConsul : addressIn(environment);
   const servers = {
@@ -64,6 +65,20 @@ export function consulServers(flags: ConsulFlags, environment: NodeJS.ProcessEnv
     tls: asUsage(() => tlsOf(flags, environment)),
     tlsVerification: { rejectUnauthorized, ...(servername && { servername }) },
   };
+}
+
+/** Consul's CLI would show another namespace or partition than the one that the import copies and calls equal. */
+function checkDefaultScope(environment: NodeJS.ProcessEnv): void {
+  for (const [variable, scope] of [
+    ['CONSUL_NAMESPACE', 'namespace'],
+    ['CONSUL_PARTITION', 'partition'],
+  ] as const) {
+    const value = environment[variable];
+    if (value && value !== 'default')
+      throw usage(
+        `${variable} is ${JSON.stringify(value)}, but only the default ${scope} can be imported: to import that one, unset ${variable}`,
+      );
+  }
 }
 
 function addressIn({ CONSUL_HTTP_ADDR: address }: NodeJS.ProcessEnv): readonly string[] {

@@ -5,6 +5,8 @@ import { createServer as createSecureServer, type ServerOptions } from 'node:htt
 import type { AddressInfo } from 'node:net';
 
 export interface FakeCheck {
+  /** Consul keeps the spelling with which a check was registered. The default is the node's. */
+  readonly Node?: string;
   readonly CheckID: string;
   readonly Status: string;
   readonly Type?: string;
@@ -159,7 +161,7 @@ export class FakeConsul {
       .filter(([name]) => may('node', name))
       .map(([name, { Address, checks = [], services = {} }]) => ({
         Node: { Node: name, Address, Meta: null },
-        Checks: checks.map((check) => ({ ...check, Node: name, ServiceID: '' })),
+        Checks: checks.map((check) => ({ Node: name, ...check, ServiceID: '' })),
         services,
       }));
     const entries = nodes.flatMap(({ Node, Checks, services }) =>
@@ -174,6 +176,6 @@ export class FakeConsul {
     if (path === 'catalog/nodes') return nodes.map(({ Node }) => Node);
     if (path === 'catalog/services') return Object.fromEntries(entries.map(({ Service }) => [Service.Service, []]));
     if (path === 'health/state/any') return nodes.flatMap(({ Checks }) => Checks);
-    return entries.filter(({ Service }) => path === `health/service/${Service.Service}`);
+    return entries.filter(({ Service }) => path.toLowerCase() === `health/service/${Service.Service.toLowerCase()}`);
   }
 }
