@@ -31,7 +31,7 @@ it('adds a command, flag, setting or route only by decision', () => {
     topLevelCommands: 46,
     commands: 167,
     globalFlags: 12,
-    flags: 754,
+    flags: 755,
     settings: 94,
     routes: 125,
   });

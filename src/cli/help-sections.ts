@@ -147,6 +147,6 @@ export const optionSections: Readonly<Record<string, Sections>> = {
     'From etcd': flags('from-etcd etcd-cacert etcd-cert etcd-key etcd-user etcd-password-file no-users'),
     'From ZooKeeper': flags('from-zookeeper zookeeper-auth-file zookeeper-sasl-file new-zxids'),
     'From Consul': flags('from-consul from-consul-export consul-cacert consul-cert consul-key'),
-    'From Apollo or Nacos': flags('from-apollo from-nacos namespace rename skip secret no-secret'),
+    'From Apollo or Nacos': flags('from-apollo from-nacos namespace rename skip secret no-secret accept-incomplete'),
   },
 };

@@ -92,7 +92,7 @@ ephemeral nodes. The cluster's revision jumps above ZooKeeper's zxids, so that f
 
 From Apollo or Nacos: shows what would change, then publishes up to 128 documents per revision. Documents are
 named ENV/APP/[CLUSTER/]NAMESPACE or NAMESPACE/[GROUP/]DATA-ID. --rename, --skip and --secret are repeatable,
-and patterns match the names after --rename.
+and patterns match the names after --rename. An incomplete export is rejected with exit code 4.
 
 Examples:
   quorate import everything.jsonl

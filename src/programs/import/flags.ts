@@ -38,6 +38,7 @@ const sourcesByFlag: Readonly<Record<string, readonly string[]>> = {
   '--secret': archives,
   '--no-secret': archives,
   '--force': [file, ...archives],
+  '--accept-incomplete': archives,
   '--dry-run': archives,
   '--yes': archives,
 };

@@ -37,6 +37,7 @@ describe('an Apollo export', () => {
     exported({
       [`base+T.db.${format}.appnamespace.metadata`]: `{"name":"T.db.${format}","appId":"base","isPublic":true}`,
       [`ann/shop/PROD/shop+default+T.db.${format}`]: items({ key: 'content', value: '1' }),
+      [`bob/base/PROD/base+default+T.db.${format}`]: items({ key: 'content', value: '0' }),
       [`ann/idle/PROD/idle+default+T.db.${format}`]: items(),
     });
     const { output } = await quorate('import --from-apollo export.zip');
@@ -50,6 +51,7 @@ describe('an Apollo export', () => {
     exported({
       'ann/shop/app.metadata': '{}',
       'base+T.db.appnamespace.metadata': '{"name":"T.db","appId":"base","isPublic":true}',
+      'bob/base/PRO/base+default+T.db.properties': items(),
       'ann/shop/PRO/shop+default+T.db.properties': items({ key: 'pool', value: '9' }),
       'ann/shop/PRO/shop+default+application.properties': items(
         { key: '', value: '', comment: '# limits' },
@@ -122,7 +124,8 @@ describe('a Nacos export', () => {
 
   it('lists a document that the metadata names and the archive lacks', async () => {
     exported({ '.metadata.yml': 'metadata:\n- {group: G, dataId: a}\n- {group: G, dataId: lost}\n', 'G/a': '1' });
-    expect((await quorate(nacos)).output).toMatch(/skip +prod\/G\/lost .*missing from the archive/);
+    const { output } = await quorate(`${nacos} --accept-incomplete`);
+    expect(output).toMatch(/skip +prod\/G\/lost .*missing from the archive/);
   });
 
   it('converts entries with --encoding, and leaves those in UTF-8', async () => {

@@ -21,6 +21,13 @@ export interface Exported {
   readonly note?: string | undefined;
 }
 
+/** A part of the source that its export lacks. */
+export interface Gap {
+  /** The document's name, or a pattern for several. Undefined if the whole export is affected. */
+  readonly name?: string;
+  readonly missing: string;
+}
+
 export function textOf(path: string, bytes: Uint8Array, encoding: string | undefined): string {
   const { text, problem } = decodeTextFile(fileToUtf8(path, bytes, encoding));
   if (problem) throw unreadable(path, `${problem}, or use --encoding`);

@@ -6,7 +6,7 @@
 import { parse } from 'yaml';
 import * as z from 'zod';
 import { contentTypeOfFormat } from '../../../base/documents/content-type.js';
-import { type Exported, textOf, unreadable } from './exported.js';
+import { type Exported, type Gap, textOf, unreadable } from './exported.js';
 import type { Files } from './zip.js';
 
 /** YAML's failsafe schema reads Java's null as the string "null". */
@@ -53,6 +53,10 @@ export function nacosDocuments(files: Files, namespace: string, encoding: string
     documents.push({ path, name: nameOf(namespace, group, dataId), value: undefined, contentType: '', note });
   }
   return documents;
+}
+
+export function nacosGaps(documents: readonly Exported[]): Gap[] {
+  return documents.flatMap(({ name, value }) => (value ? [] : { name, missing: 'listed in the metadata' }));
 }
 
 function nameOf(namespace: string, group: string, dataId: string): string {

@@ -12,6 +12,7 @@ export interface ArchiveOptions {
   /** False if --no-secret was given. */
   readonly secret?: readonly string[] | false;
   readonly force?: boolean;
+  readonly acceptIncomplete?: boolean;
   readonly dryRun?: boolean;
   readonly yes?: boolean;
   readonly author?: string;
@@ -33,6 +34,7 @@ export function withArchiveOptions(command: Command): Command {
     )
     .option('--no-secret', 'from a zip: do not encrypt any documents')
     .option('--force', 'from a file or a zip: overwrite keys and documents that have a different value')
+    .option('--accept-incomplete', 'from a zip: import even if parts of the source are missing from the export')
     .option('--dry-run', 'from a zip: show what would change, without publishing')
     .option('--yes', 'from a zip: skip the confirmation prompt');
 }

@@ -6,13 +6,17 @@ import { counted, escapeControls } from '../../../terminal/output/table.js';
 import type { Terminal } from '../../../terminal/terminal.js';
 import { Listing } from '../listing.js';
 import { apolloDocuments, publicNamespaceSetting } from './apollo.js';
-import type { Exported } from './exported.js';
-import { nacosDocuments } from './nacos.js';
+import { apolloGaps } from './apollo-gaps.js';
+import type { Exported, Gap } from './exported.js';
+import { nacosDocuments, nacosGaps } from './nacos.js';
 import { escapedName, type Rename, renamed, validationErrors } from './names.js';
 import type { ArchiveOptions } from './options.js';
 import { readZip } from './zip.js';
 
-/** Reads the documents of an export, applies the options, and sorts by name. @throws CommandError if any is invalid */
+/**
+ * Reads the documents of an export, applies the options, and sorts by name.
+ * @throws CommandError if any is invalid, or the export is incomplete
+ */
 export async function readArchive(file: string, options: ArchiveOptions, terminal: Terminal): Promise<Exported[]> {
   const { fromNacos, namespace, encoding } = options;
   if (fromNacos !== undefined && namespace === undefined)
@@ -23,6 +27,7 @@ export async function readArchive(file: string, options: ArchiveOptions, termina
       ? apolloDocuments(files, encoding, (name) => isSkipped(name, options))
       : nacosDocuments(files, namespace, encoding);
   if (found.length === 0) throw usage(`${file} contains no documents`);
+  const gaps = fromNacos === undefined ? apolloGaps(files, found) : nacosGaps(found);
   const documents = found.map((each) => applyOptions(each, options)).sort((a, b) => (a.name < b.name ? -1 : 1));
   // A typo in a --secret pattern would publish passwords in plain text.
   const unmatched = (options.secret || []).find(
@@ -32,7 +37,7 @@ export async function readArchive(file: string, options: ArchiveOptions, termina
     throw usage(
       `--secret ${unmatched} matches no document; it must match an entire name, such as ${documents[0]?.name}`,
     );
-  for (const warning of warningsOf(found, documents, options))
+  for (const warning of warningsOf(found, gaps, documents, options))
     terminal.writeError(`warning: ${escapeControls(warning)}`);
   const metadata = new Listing();
   for (const path of files.keys()) if (isUnusedMetadata(path, options)) metadata.add(path);
@@ -49,7 +54,27 @@ export async function readArchive(file: string, options: ArchiveOptions, termina
   for (const error of errors) terminal.writeError(escapeControls(error));
   if (errors.length > 0)
     throw usage(`nothing was published: --rename or --skip the ${counted(errors.length, 'document')} listed above`);
+  checkComplete(gaps, options, terminal);
   return documents;
+}
+
+function checkComplete(gaps: readonly Gap[], options: ArchiveOptions, terminal: Terminal): void {
+  const { rename = [], acceptIncomplete, fromNacos } = options;
+  const listing = new Listing();
+  for (const { name, missing } of gaps)
+    if (name === undefined) listing.add(missing);
+    else if (!isSkipped(name, options)) listing.add(`${renamed(name, rename)}: ${missing}`);
+  for (const line of listing.lines(`${acceptIncomplete ? 'warning: ' : ''}missing from the export:`))
+    terminal.writeError(line);
+  if (listing.count === 0 || acceptIncomplete) return;
+  const remedy =
+    fromNacos === undefined
+      ? "export all apps as a super administrator of Apollo 2, and check the portal's log for export errors"
+      : 'export again';
+  throw new CommandError(
+    `nothing was published, because the export is incomplete: ${remedy}. To import it without the parts listed above, add --accept-incomplete`,
+    CommandExit.PRECONDITION,
+  );
 }
 
 function isUnusedMetadata(path: string, { fromNacos }: ArchiveOptions): boolean {
@@ -58,10 +83,11 @@ function isUnusedMetadata(path: string, { fromNacos }: ArchiveOptions): boolean 
 
 function* warningsOf(
   found: readonly Exported[],
+  gaps: readonly Gap[],
   wanted: readonly Exported[],
   { rename = [], skip = [], fromNacos, encoding }: ArchiveOptions,
 ): Generator<string> {
-  let names = found.map(({ name }) => name);
+  let names = [...found, ...gaps].flatMap(({ name }) => name ?? []);
   for (const rule of rename) {
     const after = names.map((name) => renamed(name, [rule]));
     if (after.every((name, i) => name === names[i]))
