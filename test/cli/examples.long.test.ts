@@ -6,7 +6,6 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { run } from '../../src/cli/program.js';
-import { wordsOf } from '../compat/cli/command-line.js';
 import { FakeApiServer } from '../programs/kubernetes/fake-api-server.js';
 import { TestCluster } from '../support/cluster.js';
 import { start } from '../support/command.js';
@@ -15,6 +14,7 @@ import { freePorts } from '../support/ports.js';
 import { clientId, SsoProvider } from '../support/sso-provider.js';
 import { until } from '../support/until.js';
 import { WebhookReceiver } from '../support/webhook-receiver.js';
+import { wordsOf } from '../support/words.js';
 import { FakeTerminal } from './fake-terminal.js';
 import { helpExamples } from './help-examples.js';
 import { save } from './workplace.js';

@@ -1,6 +1,6 @@
 import { program } from '../../src/cli/program.js';
 import { pathOf, tree } from '../../src/cli/subcommands.js';
-import { wordsOf } from '../compat/cli/command-line.js';
+import { wordsOf } from '../support/words.js';
 import { FakeTerminal } from './fake-terminal.js';
 
 /**

@@ -1,6 +1,6 @@
 /** Runs the CLI in the test's own process. test/support/command.ts runs it as a child process. */
 import { run } from '../../src/cli/program.js';
-import { wordsOf } from '../compat/cli/command-line.js';
+import { wordsOf } from '../support/words.js';
 import { FakeTerminal } from './fake-terminal.js';
 
 export interface CliOptions {

@@ -1,4 +1,4 @@
-import { wordsOf } from '../../../compat/cli/command-line.js';
+import { wordsOf } from '../../../support/words.js';
 /** Parses the etcdctl script. script.txt describes the syntax. */
 
 export interface Command {
