@@ -72,7 +72,7 @@ const tasks = {
       [...ts('test/fuzz/main.ts'), '--minutes', '15'],
     ],
     compat: [
-      'Compatibility with every release (70 min; needs a full clone, Python, Go, Java and Maven)',
+      "The last release's programs and members work beside this version, and every release's data opens; parts: programs, data (20 min; needs a full clone, Python, Go, Java and Maven)",
       { needs: ['full-clone', 'go', 'java', 'python'], reads: ['src/protocols', 'clients'] },
       ts('test/compat/main.ts'),
     ],

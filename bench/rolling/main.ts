@@ -1,8 +1,8 @@
 /**
- * Runs `quorate cluster restart` under load: an upgrade from the released version, a downgrade, another upgrade that
+ * Runs `quorate cluster restart` under load: an upgrade from the last release, a downgrade, another upgrade that
  * raises the feature level, and a plain restart. Fails if a request fails or a watch misses an event.
  *
- *    npm run bench -- rolling [--rate 500] [--from 0.1.0]
+ *    npm run bench -- rolling [--rate 500]
  */
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -15,15 +15,15 @@ import { packageVersion } from '../../src/base/package.js';
 import type { Restarted } from '../../src/cli/rolling/restart.js';
 import { MixedCluster, membersOnFreePorts } from '../../test/compat/mixed-cluster.js';
 import { killAll, run } from '../../test/compat/processes.js';
-import { releaseOf } from '../../test/compat/releases.js';
+import { lastRelease } from '../../test/compat/releases.js';
 import { installCheckout, installRelease, type Version } from '../../test/compat/versions.js';
 import { SteadyLoad } from './load.js';
 
 const { values } = parseArgs({
-  options: { rate: { type: 'string', default: '500' }, from: { type: 'string', default: '0.1.0' } },
+  options: { rate: { type: 'string', default: '500' } },
 });
 const work = mkdtempSync(path.join(tmpdir(), 'quorate-rolling-'));
-const versions = await installRelease(work, releaseOf(values.from), await installCheckout(work));
+const versions = await installRelease(work, lastRelease, await installCheckout(work));
 const members = await membersOnFreePorts();
 const cluster = new MixedCluster(versions, path.join(work, 'rolling'), members);
 /** The version that a member runs at its next start. Undefined once the run is over. */
@@ -35,8 +35,8 @@ try {
   for (const { name } of members) supervise(name);
   await quorate('cluster', 'wait', '--timeout', '1m');
   await underLoad('baseline', () => pause(5_000));
-  await underLoad(`upgrade from ${values.from}`, () => rollTo('new'));
-  await underLoad(`downgrade to ${values.from}`, () => rollTo('old'));
+  await underLoad(`upgrade from ${lastRelease.version}`, () => rollTo('new'));
+  await underLoad(`downgrade to ${lastRelease.version}`, () => rollTo('old'));
   await underLoad('upgrade, raise feature level', async () => {
     await rollTo('new');
     assert.deepEqual(JSON.parse(await quorate('cluster', 'upgrade')), { level: KNOWN_LEVEL });
@@ -65,7 +65,7 @@ async function rollTo(version: Version): Promise<void> {
   const { restarted }: { restarted: Restarted[] } = JSON.parse(response);
   assert.deepEqual(
     restarted.map((member) => member.version),
-    members.map(() => (version === 'old' ? values.from : packageVersion())),
+    members.map(() => (version === 'old' ? lastRelease.version : packageVersion())),
   );
 }
 

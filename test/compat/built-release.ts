@@ -4,16 +4,16 @@ import { homedir } from 'node:os';
 import path from 'node:path';
 import { npm, unpackInto } from './npm.js';
 import { run, runOrThrow } from './processes.js';
-import { type Release, releaseOf } from './releases.js';
+import { lastRelease, type Release, releaseOf } from './releases.js';
 
 const root = path.join(import.meta.dirname, '../..');
 export const cache = path.join(process.env.XDG_CACHE_HOME || path.join(homedir(), '.cache'), 'quorate-compat');
 
 /**
- * Returns the path of the release's `quorate` command, a script to run with `process.execPath`.
+ * Returns the path of a release's `quorate` command, by default the last one's: a script to run with `process.execPath`.
  * The first call on a host needs the npm registry and can take a few minutes, so give the calling test a long timeout.
  */
-export async function releasedCommand(version: string): Promise<string> {
+export async function releasedCommand(version = lastRelease.version): Promise<string> {
   return path.join(await releasedModules(releaseOf(version)), 'quorate/dist/cli/main.js');
 }
 
@@ -41,6 +41,11 @@ export async function releasedDefinitions(release: Release): Promise<string> {
 /** Returns the release's `clients` directory, with the sources of its other libraries. Do not modify it. */
 export async function releasedLibraries(release: Release): Promise<string> {
   return cached(release, 'clients', (checkout) => extract(release, checkout, 'clients'));
+}
+
+/** Returns the release's `docs` directory. Do not modify it. */
+export async function releasedManual(release: Release): Promise<string> {
+  return cached(release, 'docs', (checkout) => extract(release, checkout, 'docs'));
 }
 
 /** @param create creates the directory `name` in an empty directory */

@@ -4,6 +4,8 @@ import type { Versions } from './versions.js';
 export interface Play {
   readonly versions: Versions;
   readonly checks: Checks;
+  /** Installs the last release beside this version, for a group that also runs an earlier one. */
+  last(): Promise<Versions>;
   /** If true, run only the checks that find the most problems for their cost. */
   readonly short: boolean;
   /** If true, members of this version use TLS, but still accept plain text clients on loopback. */

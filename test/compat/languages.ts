@@ -14,8 +14,10 @@ export interface Program {
 interface Language {
   /** The commands that it needs, with their Debian packages. */
   readonly tools: Readonly<Record<string, string>>;
-  /** Its programs in programs/libraries, by the release that they were written for. */
-  readonly programs: Readonly<Record<string, string>>;
+  /** Its programs in programs/libraries. */
+  readonly programs: readonly string[];
+  /** Its program in programs/caches. */
+  readonly caches: string;
   /**
    * Builds all programs together, so that the library is compiled once. Returns the program for each source file.
    * @param directory an empty directory for the result
@@ -29,7 +31,8 @@ const lightJvm = ['-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC'];
 /** By the name of the library's directory in `clients`. */
 export const languages: Readonly<Record<string, Language>> = {
   python: {
-    programs: { '0.4.0': 'surface.py', '0.5.0': 'surface050.py' },
+    programs: ['surface.py', 'lifecycle.py'],
+    caches: 'caches.py',
     tools: { python3: 'python3' },
     build: async (library) => (source) => ({
       command: ['python3', '-B', source],
@@ -37,7 +40,8 @@ export const languages: Readonly<Record<string, Language>> = {
     }),
   },
   go: {
-    programs: { '0.4.0': 'surface.go', '0.5.0': 'surface050.go' },
+    programs: ['surface.go', 'lifecycle.go'],
+    caches: 'caches.go',
     tools: { go: 'golang from backports, or run .ci/install-go' },
     async build(library, cwd, sources) {
       const nameOf = (source: string) => path.basename(source, '.go');
@@ -49,7 +53,8 @@ export const languages: Readonly<Record<string, Language>> = {
     },
   },
   java: {
-    programs: { '0.4.0': 'Surface.java', '0.5.0': 'Surface050.java', '0.6.0': 'Surface060.java' },
+    programs: ['Surface.java', 'Lifecycle.java', 'Containers.java'],
+    caches: 'Caches.java',
     tools: { javac: 'default-jdk-headless', mvn: 'maven' },
     async build(library, directory, sources) {
       const root = path.join(library, 'src/main/java');

@@ -6,8 +6,9 @@ import path from 'node:path';
 import { type MemberAddresses, settingsFileIn } from '../../src/testing/layout.js';
 import { MemberProcesses } from '../../src/testing/member-processes.js';
 import { untilSucceeds } from '../support/until.js';
+import { wordsOf } from '../support/words.js';
 import { expectEqual } from './checks.js';
-import { stop, track } from './processes.js';
+import { type Ran, run, stop, track } from './processes.js';
 import { Raw } from './raw.js';
 import type { Version, Versions } from './versions.js';
 
@@ -26,6 +27,8 @@ export function membersAt(port: number, count = 3): MemberSettings[] {
 }
 
 interface Status {
+  /** Missing in 0.1.0. */
+  readonly level?: number;
   readonly leader_name: string;
   readonly applied_index: string;
   readonly first_index: string;
@@ -34,6 +37,8 @@ interface Status {
 }
 
 export class MixedCluster {
+  /** If set, the cluster's own clients and CLI runs send it. */
+  token: string | undefined;
   private readonly processes = new MemberProcesses();
   private readonly raws = new Map<string, Raw>();
 
@@ -58,6 +63,10 @@ export class MixedCluster {
     return settingsFileIn(this.directory);
   }
 
+  get names(): string[] {
+    return this.members.map(({ name }) => name);
+  }
+
   get endpoints(): string {
     return this.members.map(({ client }) => client).join(',');
   }
@@ -72,6 +81,7 @@ export class MixedCluster {
   raw(name: string): Raw {
     const known = this.raws.get(name) ?? new Raw(this.versions.methods, this.address(name));
     this.raws.set(name, known);
+    if (this.token !== undefined) known.useToken(this.token);
     return known;
   }
 
@@ -102,8 +112,63 @@ export class MixedCluster {
     if (!member.alive) throw new Error(`${name} exited with code ${member.child.exitCode}: ${this.lastLogLines(name)}`);
   }
 
+  /** Runs a version's CLI in the cluster's directory. */
+  cli(version: Version, line: string, endpoints = this.endpoints): Promise<Ran> {
+    const command = [...this.versions[version].command, ...wordsOf(line)];
+    return run(command, {
+      cwd: this.directory,
+      env: { QUORATE_ENDPOINTS: endpoints, QUORATE_TOKEN: this.token ?? '' },
+    });
+  }
+
+  /** Like cli(), but returns standard output and throws unless the exit code is 0. */
+  async cliOrThrow(version: Version, line: string, endpoints?: string): Promise<string> {
+    const { code, output, errors } = await this.cli(version, line, endpoints);
+    expectEqual(code, 0, `quorate ${line}: ${(errors || output).slice(-300)}: exit code`);
+    return output;
+  }
+
+  /** Waits until these members agree that one of them leads, and returns its name. */
+  leader(names: readonly string[] = this.names): Promise<string> {
+    return untilSucceeds('the members agree on a leader', async () => {
+      const leaders = new Set(await Promise.all(names.map(async (name) => (await this.status(name)).leader_name)));
+      return leaders.size === 1 && names.find((name) => leaders.has(name));
+    });
+  }
+
+  async untilLevel(level: number): Promise<void> {
+    await untilSucceeds(`all members are at feature level ${level}`, async () =>
+      (await this.statuses()).every((status) => (status.level || 1) === level),
+    );
+  }
+
+  async transferLeadership(to: string): Promise<void> {
+    await untilSucceeds(`${to} leads`, async () => {
+      const transfer = 'quorate.v1.ClusterService/TransferLeadership';
+      return (await this.raw('n1').call<{ leader_name: string }>(transfer, { to })).leader_name === to;
+    });
+  }
+
+  signal(name: string, signal: NodeJS.Signals): void {
+    this.processes.get(name).signal(signal);
+  }
+
+  /** Sends SIGKILL to all members at once. */
+  kill(): Promise<void> {
+    return this.processes.killAll();
+  }
+
+  isRunning(name: string): boolean {
+    return this.processes.isRunning(name);
+  }
+
+  /** Returns the end of a member's log, across restarts. */
+  log(name: string): string {
+    return this.processes.output(name);
+  }
+
   lastLogLines(name: string): string {
-    return this.processes.output(name).trim().split('\n').slice(-2).join(' ').slice(-300);
+    return this.log(name).trim().split('\n').slice(-2).join(' ').slice(-300);
   }
 
   async stop(name: string): Promise<number | null> {
@@ -119,25 +184,23 @@ export class MixedCluster {
     await Promise.all(this.processes.names.map((name) => this.stop(name)));
   }
 
+  status(name: string): Promise<Status> {
+    return this.raw(name).callWithRetry<Status>('quorate.v1.ClusterService/Status');
+  }
+
   statuses(withStateHash = false): Promise<Status[]> {
     const request = { with_state_hash: withStateHash };
     return Promise.all(this.everyRaw.map((raw) => raw.call<Status>('quorate.v1.ClusterService/Status', request)));
   }
 
-  /**
-   * Writes until these members have dropped the log entry after `index`, so that they can only send a Raft snapshot.
-   * @param index by default, the last one that they have applied
-   */
-  async overflowLog(names: readonly string[], index?: number): Promise<void> {
-    const statusOf = (name: string) => this.raw(name).callWithRetry<Status>('quorate.v1.ClusterService/Status');
+  /** Writes until a member has dropped the log entry after the last applied one, so that it can only send a Raft snapshot. */
+  async overflowLog(name: string): Promise<void> {
     const put = { key: Buffer.from('big'), value: Buffer.alloc(700_000, 65) };
-    for (const name of names) {
-      const missed = (index ?? Number((await statusOf(name)).applied_index)) + 1;
-      await untilSucceeds(`${name} has trimmed its log`, async () => {
-        await this.raw(name).callWithRetry('etcdserverpb.KV/Put', put);
-        return Number((await statusOf(name)).first_index) > missed;
-      });
-    }
+    const missed = Number((await this.status(name)).applied_index) + 1;
+    await untilSucceeds(`${name} has trimmed its log`, async () => {
+      await this.raw(name).callWithRetry('etcdserverpb.KV/Put', put);
+      return Number((await this.status(name)).first_index) > missed;
+    });
   }
 
   /** Waits until every member has reached the highest applied index at the time of the call. */

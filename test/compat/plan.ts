@@ -1,67 +1,86 @@
 /** The groups of checks, and the releases that each one covers. */
 import type { Group } from './group.js';
-import { cli } from './groups/cli.js';
-import { client } from './groups/client.js';
-import { libraryUpgrade, oldLibraries, oldMembers } from './groups/contract.js';
-import { data } from './groups/data.js';
-import { histories } from './groups/histories.js';
-import { publicInterface } from './groups/interface.js';
-import { libraries } from './groups/libraries.js';
-import { masterKey } from './groups/master-key.js';
-import { openReleases } from './groups/open-releases.js';
-import { poisoned } from './groups/poisoned.js';
-import { protocol, protoFilesStay } from './groups/protocol.js';
-import { quota } from './groups/quota.js';
-import { rolling } from './groups/rolling.js';
-import { state } from './groups/state.js';
-import { settingsFiles } from './protocol/settings-files.js';
-import { type Release, releases } from './releases.js';
+import { caches } from './groups/data/caches.js';
+import { oldQuota } from './groups/data/old-quota.js';
+import { poisoned } from './groups/data/poisoned.js';
+import { recordedData } from './groups/data/recorded.js';
+import { settingsFiles } from './groups/data/settings.js';
+import { state } from './groups/data/state.js';
+import { client } from './groups/programs/client.js';
+import { libraryUpgrade, oldLibraries, oldMembers } from './groups/programs/contract.js';
+import { publicInterface } from './groups/programs/interface.js';
+import { libraries } from './groups/programs/libraries.js';
+import { openReleases } from './groups/programs/open-releases.js';
+import { proto } from './groups/programs/proto.js';
+import { quota } from './groups/programs/quota.js';
+import { rolling } from './groups/programs/rolling.js';
+import { lastRelease, type Release, releaseOf, releases } from './releases.js';
 
 interface Entry {
   readonly play: Group;
-  /** The releases that the group checks (see Release.isRecorded). Defaults to all. */
-  readonly only?: 'recorded' | 'live';
-  /** The releases that the group checks with --short. Defaults to all. */
-  readonly short?: 'newest' | 'none';
-  /** The one release that the group checks. */
-  readonly version?: string;
+  readonly releases: readonly Release[];
+  /** The releases that the group checks with --short. */
+  readonly short: readonly Release[];
   /** False if the group reads only the release's .proto files and cluster.yml, which need no build. */
   readonly runsRelease?: false;
   /** True if the group starts so many programs that another one beside it would miss its deadlines. */
   readonly runsAlone?: true;
 }
 
-/** The longest first, so that the workers finish together. */
-export const groups: Readonly<Record<string, Entry>> = {
-  'old-members': { play: oldMembers, only: 'live', short: 'none' },
-  'open-releases': { play: openReleases, only: 'live', short: 'none', runsAlone: true },
-  rolling: { play: rolling, short: 'newest' },
-  state: { play: state, only: 'live', short: 'newest' },
-  interface: { play: publicInterface, only: 'live', short: 'newest' },
-  'old-libraries': { play: oldLibraries, only: 'live', short: 'none' },
-  client: { play: client, short: 'newest' },
-  cli: { play: cli, only: 'recorded', short: 'none' },
-  libraries: { play: libraries, only: 'live', short: 'newest' },
-  'library-upgrade': { play: libraryUpgrade, only: 'live', short: 'none' },
-  data: { play: data, only: 'recorded' },
-  protocol: { play: protocol, only: 'recorded' },
-  poisoned: { play: poisoned, version: '0.2.0' },
-  'master-key': { play: masterKey, version: '0.2.0' },
-  histories: { play: histories, version: '0.8.0', short: 'none' },
-  quota: { play: quota, only: 'live', short: 'newest' },
-  settings: { play: settingsFiles, runsRelease: false },
-  proto: { play: protoFilesStay, runsRelease: false },
-};
-
-export function applies({ only, short, version }: Entry, release: Release, isShort: boolean): boolean {
-  if (version !== undefined) return version === release.version && !(isShort && short === 'none');
-  if (only === (release.isRecorded ? 'live' : 'recorded')) return false;
-  return !isShort || short === undefined || (short === 'newest' && release === releases.at(-1));
+/** One group with one release. */
+export interface Task {
+  readonly name: string;
+  readonly entry: Entry;
+  readonly release: Release;
 }
 
-/** With --short, the number of builds does not grow with the number of releases. */
-export function needsBuild(release: Release, isShort: boolean, names = Object.keys(groups)): boolean {
-  return Object.entries(groups).some(
-    ([name, entry]) => names.includes(name) && entry.runsRelease !== false && applies(entry, release, isShort),
+const last = [lastRelease];
+const only = (...versions: string[]) => versions.map(releaseOf);
+const always = (covered: readonly Release[]) => ({ releases: covered, short: covered });
+const inFullRun = (covered: readonly Release[]) => ({ releases: covered, short: [] });
+
+/** In each job, the longest groups are first, so that the workers finish together. */
+export const jobs: Readonly<Record<string, Readonly<Record<string, Entry>>>> = {
+  programs: {
+    'open-releases': { play: openReleases, ...inFullRun(last), runsAlone: true },
+    'old-members': { play: oldMembers, ...inFullRun(last) },
+    rolling: { play: rolling, ...always(last) },
+    interface: { play: publicInterface, ...always(last) },
+    'old-libraries': { play: oldLibraries, ...inFullRun(last) },
+    client: { play: client, ...always(last) },
+    libraries: { play: libraries, ...always(last) },
+    'library-upgrade': { play: libraryUpgrade, ...inFullRun(last) },
+    quota: { play: quota, ...always(last) },
+    proto: { play: proto, ...always(last), runsRelease: false },
+  },
+  data: {
+    // 0.1.0 lacks the HTTP API that the scenario uses. `recorded` has its data.
+    state: { play: state, releases: releases.slice(1), short: last },
+    caches: { play: caches, releases, short: last },
+    recorded: { play: recordedData, ...always(only('0.1.0')), runsRelease: false },
+    poisoned: { play: poisoned, ...always(only('0.2.0')) },
+    'old-quota': { play: oldQuota, ...inFullRun(only('0.2.0')) },
+    settings: { play: settingsFiles, ...always(releases), runsRelease: false },
+  },
+};
+
+/**
+ * Returns the tasks of the newest release first.
+ * @param names of jobs and groups; none selects all
+ */
+export function plan(names: readonly string[], isShort: boolean): Task[] {
+  const chosen = Object.entries(jobs).flatMap(([job, groups]) =>
+    Object.entries(groups).filter(([name]) => names.length === 0 || names.includes(job) || names.includes(name)),
   );
+  return releases
+    .toReversed()
+    .flatMap((release) =>
+      chosen
+        .filter(([, entry]) => (isShort ? entry.short : entry.releases).includes(release))
+        .map(([name, entry]) => ({ name, entry, release })),
+    );
+}
+
+export function needsBuild(release: Release, tasks: readonly Task[]): boolean {
+  return tasks.some((task) => task.release === release && task.entry.runsRelease !== false);
 }

@@ -65,6 +65,11 @@ export class Raw {
     this.metadata = new Metadata({ waitForReady });
   }
 
+  /** Sends the token with every later request. */
+  useToken(token: string): void {
+    this.metadata.set('authorization', `Bearer ${token}`);
+  }
+
   /** Makes a unary call. The caller declares the response type, because no types are generated from the old files. */
   call<Answer extends object>(name: string, request: object = {}, { timeoutMs = callMs }: CallOptions = {}) {
     const { path: at, requestSerialize, responseDeserialize } = this.methods.find(name);
@@ -139,4 +144,11 @@ export class Raw {
 /** Returns the files that users generate clients from. Nacos and xDS clients come with their own definitions. */
 export function publicProtoFiles(directory: string): string[] {
   return protoFiles(directory).filter((file) => !/^(quorate\/internal|nacos|xds)\//.test(file));
+}
+
+/** Returns the value of a raw key. */
+export async function valueAt(raw: Raw, key: string): Promise<string | undefined> {
+  const range = { key: Buffer.from(key) };
+  const { kvs } = await raw.callWithRetry<{ kvs: { value: Buffer }[] }>('etcdserverpb.KV/Range', range);
+  return kvs[0]?.value.toString();
 }

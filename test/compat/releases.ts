@@ -1,16 +1,16 @@
 /** The released versions. To add one, see "Adding a release" in README.md beside this file. */
+import { present } from '../../src/base/assert.js';
+
 export interface Release {
   readonly version: string;
   readonly commit: string;
   /** The highest feature level that it supports (src/base/levels.ts). */
   readonly level: number;
-  /** Checked against the files in `recorded`, instead of by running the scenario with it. */
-  readonly isRecorded?: boolean;
 }
 
 /** Oldest first. */
 export const releases: readonly Release[] = [
-  { version: '0.1.0', commit: 'c747e0b0b7a98af7eec3ac536ce24d8e3034b408', level: 1, isRecorded: true },
+  { version: '0.1.0', commit: 'c747e0b0b7a98af7eec3ac536ce24d8e3034b408', level: 1 },
   { version: '0.2.0', commit: '0d4a47452424a20324ea1f0db1f3ef98d6af1ba7', level: 9 },
   { version: '0.3.0', commit: 'ac54a0311ab8d90df17d4b78a3092f22f90a221e', level: 14 },
   { version: '0.4.0', commit: '4018d556137d8e145c582aa1e3678b16283ce675', level: 17 },
@@ -22,6 +22,9 @@ export const releases: readonly Release[] = [
   { version: '0.10.0', commit: 'bc8f42e06b207e4c466120009dff09026bee3b9a', level: 23 },
   { version: '0.11.0', commit: 'e57feded99cd9d6b290f9d170fe0bed62e1c81a2', level: 23 },
 ];
+
+/** The only release whose programs and members work beside this version. */
+export const lastRelease: Release = present(releases.at(-1), 'the last release');
 
 /** Whether `release` is `version` or a later one. */
 export function isAtLeast(release: Release, version: string): boolean {

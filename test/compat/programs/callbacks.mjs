@@ -1,5 +1,5 @@
 // @ts-check
-// Uses what the client library of 0.10.0 added. It must type-check and run unchanged with every later version.
+// Uses the client's API for callbacks that return promises.
 //   node callbacks.mjs ENDPOINTS NAMESPACE     one line a step: "ok NAME" or "FAIL NAME: WHY"
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';

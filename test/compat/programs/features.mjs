@@ -1,5 +1,5 @@
 // @ts-check
-// Uses what the client library of 0.2.0 added. It must type-check and run unchanged with every later version.
+// Uses the client's API for namespaces, schemas, layers, releases, proposals, secrets and users.
 //   node features.mjs ENDPOINTS NAMESPACE     one line a step: "ok NAME" or "FAIL NAME: WHY". The members need the master key k1.
 import assert from 'node:assert/strict';
 import { connect, QuorateError } from 'quorate';
@@ -34,8 +34,8 @@ const steps = {
     assert.deepEqual([layers.length, origins.length], [1, 2]);
   },
   async releases() {
-    const release = await config.release(`${namespace}/canary`, 'candidate', { steps: [{ percent: 10 }], byHand: true });
-    assert.equal((await config.get(`${namespace}/canary`, { forAll: true }))?.text(), 'stable');
+    const release = await config.release(`${namespace}/canary`, 'candidate', { steps: [{ percent: 10 }], manual: true });
+    assert.equal((await config.get(`${namespace}/canary`, { stable: true }))?.text(), 'stable');
     const open = [];
     for await (const { id } of config.releases.list(namespace, { open: true })) open.push(id);
     assert.deepEqual(open, [release.id]);

@@ -1,5 +1,5 @@
 // @ts-check
-// Uses what the client library of 0.9.0 added. It must type-check and run unchanged with every later version.
+// Uses the client's API for abort signals and error callbacks.
 //   node signals.mjs ENDPOINTS NAMESPACE     one line a step: "ok NAME" or "FAIL NAME: WHY"
 import assert from 'node:assert/strict';
 import { once } from 'node:events';

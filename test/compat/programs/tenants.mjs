@@ -1,5 +1,5 @@
 // @ts-check
-// Uses what the client library of 0.3.0 added. It must type-check and run unchanged with every later version.
+// Uses the client's API for quotas, webhooks and routing.
 //   node tenants.mjs ENDPOINTS NAMESPACE     one line a step: "ok NAME" or "FAIL NAME: WHY"
 import assert from 'node:assert/strict';
 import { connect } from 'quorate';

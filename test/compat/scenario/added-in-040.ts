@@ -5,7 +5,7 @@ import { redirectUri } from '../../support/sso-login.js';
 import { clientId, SsoProvider } from '../../support/sso-provider.js';
 import { expectEqual } from '../checks.js';
 import { expectContains } from '../difference.js';
-import { request } from '../protocol/request.js';
+import { request } from '../request.js';
 import { readLists } from './read.js';
 import { enableAuth, runAsRoot, type Steps } from './resume.js';
 import type { Session } from './session.js';

@@ -3,7 +3,7 @@ import * as z from 'zod';
 import { audience, SigningKey } from '../../support/issuer.js';
 import { until } from '../../support/until.js';
 import { expectContains } from '../difference.js';
-import { request } from '../protocol/request.js';
+import { request } from '../request.js';
 import type { Steps } from './resume.js';
 import type { Session } from './session.js';
 import type { Stage } from './stages.js';
@@ -60,7 +60,7 @@ async function instances(session: Session): Promise<void> {
 }
 
 /** Registers an instance as `quorate region sync --name eu` does. */
-export async function registerRemote(session: Session, namespace: string, service: string): Promise<void> {
+async function registerRemote(session: Session, namespace: string, service: string): Promise<void> {
   const origin = { kind: 'region', name: 'eu' };
   const instance = { namespace, service, id: 'remote', address: '127.0.0.8', port: 80, zone: 'eu-2', origin };
   await session.raw.call('quorate.v1.RegistryService/Register', { instance, ttl_ms: hourMs });

@@ -3,7 +3,7 @@ import * as z from 'zod';
 import { until } from '../../support/until.js';
 import { expectEqual } from '../checks.js';
 import { expectContains } from '../difference.js';
-import { request } from '../protocol/request.js';
+import { request } from '../request.js';
 import type { Steps } from './resume.js';
 import type { Session } from './session.js';
 import type { Stage } from './stages.js';

@@ -1,13 +1,13 @@
 /** Sends HTTP requests and runs command lines against one member, and keeps a transcript of the results. */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { wordsOf } from '../../support/words.js';
 import { expectEqual } from '../checks.js';
-import { wordsOf } from '../cli/command-line.js';
 import type { MixedCluster } from '../mixed-cluster.js';
 import { run } from '../processes.js';
-import { request } from '../protocol/request.js';
 import type { Raw } from '../raw.js';
 import type { Release } from '../releases.js';
+import { request } from '../request.js';
 
 interface HttpOptions {
   readonly status?: number;

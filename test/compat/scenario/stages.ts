@@ -1,4 +1,4 @@
-/** The scenario has one stage for each release, with the records, routes and commands that the release added. */
+/** The scenario has one stage for each release that added records, so that each release writes all that it can store. */
 import { type MemberSettings, membersOnFreePorts } from '../mixed-cluster.js';
 import { isAtLeast, type Release } from '../releases.js';
 import { stage040 } from './added-in-040.js';
@@ -21,7 +21,7 @@ export interface Stage {
   read(session: Session): Promise<void>;
   /** Each step throws if a record no longer has its effect. */
   readonly steps: Steps;
-  /** Calls the routes and commands that the other parts do not cover. It runs after them. */
+  /** Calls the routes and commands that the other parts do not cover. It runs after them, and only in `interface`. */
   rest(session: Session): Promise<void>;
 }
 

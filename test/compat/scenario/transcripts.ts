@@ -3,14 +3,16 @@ import { revision } from '../../../src/base/ids.js';
 import { catalog } from '../../../src/core/model/messages/catalog.js';
 import { proposalKey } from '../../../src/core/model/proposal.js';
 import type { Checks } from '../checks.js';
+import { expectCompatible } from '../corrections.js';
 import { isRecord, typeOf } from '../difference.js';
-import { expectRecorded } from '../recorded.js';
 import type { Session } from './session.js';
 
 type Noted = Pick<Session, 'transcript'>;
 
 /** Fields that change while the stored data does not. */
 const volatile = new Set(['remainingMs', 'lastRenewalTimestamp']);
+/** Fields that are present only while the host is busy. */
+const loadDependent = new Set(['cpuStarved']);
 /** The cluster's revision, the next version numbers, and an instance's history, which is read from old revisions. */
 const changedByRestore = new Set(['.body.revision', '.body.compactedRevision', '.body.nextVersion', '.body.history']);
 /** Fields whose values programs branch on. */
@@ -90,12 +92,14 @@ async function compare(
     if (Array.isArray(value)) return value.map((item) => pattern(item, field, path));
     if (isRecord(value))
       return Object.fromEntries(
-        Object.entries(value).map(([key, item]) => [key, pattern(item, key, `${path}.${key}`)]),
+        Object.entries(value)
+          .filter(([key]) => !loadDependent.has(key))
+          .map(([key, item]) => [key, pattern(item, key, `${path}.${key}`)]),
       );
     return keepsValue(field) ? value : { $type: typeOf(value) };
   };
   for (const [request, result] of before.transcript) {
     const name = `${what}: ${request}`;
-    await checks.check(name, () => expectRecorded(name, after.transcript.get(request), pattern(result, '')));
+    await checks.check(name, () => expectCompatible(name, after.transcript.get(request), pattern(result, '')));
   }
 }

@@ -19,8 +19,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.logging.Logger;
 
 /**
- * Uses the whole public API of the Java library of 0.4.0. It must compile and run unchanged with every later version.
- * groups/libraries.ts describes its arguments and environment. One line a step: "ok NAME" or "FAIL NAME: WHY".
+ * Uses the Java library's registration, documents and services.
+ * groups/programs/libraries.ts describes its arguments and environment. One line a step: "ok NAME" or "FAIL NAME: WHY".
  */
 public final class Surface {
   static final String ENDPOINT = System.getenv("QUORATE_ENDPOINTS");
@@ -210,7 +210,7 @@ public final class Surface {
     }
   }
 
-  /** The shutdown hook deregisters the instance, which groups/libraries.ts checks after the exit. */
+  /** The shutdown hook deregisters the instance, which groups/programs/libraries.ts checks after the exit. */
   static void serving() throws Exception {
     var me = Instance.fromEnv(namespace + "/served");
     new Client(me, System.getenv()).serve(exchange -> {

@@ -1,5 +1,5 @@
-// Uses the whole public API of the Go library of 0.4.0. It must compile and run unchanged with every later version.
-// groups/libraries.ts describes its arguments and environment. One line a step: "ok NAME" or "FAIL NAME: WHY".
+// Uses the Go library's registration, documents and services.
+// groups/programs/libraries.ts describes its arguments and environment. One line a step: "ok NAME" or "FAIL NAME: WHY".
 package main
 
 import (

@@ -1,6 +1,6 @@
-"""Uses the whole public API of the Python library of 0.4.0. It must run unchanged with every later version.
+"""Uses the Python library's registration, documents and services.
 
-groups/libraries.ts describes its arguments and environment. One line a step: "ok NAME" or "FAIL NAME: WHY".
+groups/programs/libraries.ts describes its arguments and environment. One line a step: "ok NAME" or "FAIL NAME: WHY".
 """
 
 import dataclasses
