@@ -152,7 +152,7 @@ const tasks = {
       ['unshare', '--mount', ...vitest('test/disk')],
     ],
     scarcity: [
-      'Members in cgroups with little memory, a CPU quota or a slow fsync, under bursts of writes, reads and watches; --release VERSION, --only memory,watchers,readers,parent-cgroup,cpu,fsync,memory-and-cpu,mapped-files (15 min; needs two idle cores, root and cgroups)',
+      'Members in cgroups with little memory, a CPU quota or a slow fsync, under bursts of writes, reads and watches; --last-release, --only memory,watchers,readers,parent-cgroup,cpu,fsync,memory-and-cpu,mapped-files (15 min; needs two idle cores, root and cgroups)',
       { needs: ['root', 'cgroups'], reads: ['deploy', ...adapters('consul', 'etcd')] },
       ts('test/scarcity/main.ts'),
     ],
@@ -172,7 +172,7 @@ const tasks = {
       vitest('test/drills'),
     ],
     aging: [
-      'A cluster and its programs through expired certificates and tokens, three rounds of ever new names, and a full timeline; --release VERSION, --only certificates,churn,tokens,timeline (15 min; needs Linux, Python, Go, Java 17 and Maven)',
+      'A cluster and its programs through expired certificates and tokens, three rounds of ever new names, and a full timeline; --last-release, --only certificates,churn,tokens,timeline (15 min; needs Linux, Python, Go, Java 17 and Maven)',
       { needs: ['go', 'java', 'python'], reads: ['src/protocols', 'clients'] },
       ts('test/drills/aging/main.ts'),
     ],
@@ -182,7 +182,7 @@ const tasks = {
       ts('test/drills/outage/main.ts'),
     ],
     'lasting-faults': [
-      'Readers, writes, leases and `doctor` while a member cannot dial out, cannot be dialed, has a thin link, is frozen or has moved, and without a quorum; --events NAMES, --without NAMES, --leader, --release VERSION (7 min; needs root, nftables, Python, Go, Java 17 and Maven)',
+      'Readers, writes, leases and `doctor` while a member cannot dial out, cannot be dialed, has a thin link, is frozen or has moved, and without a quorum; --events NAMES, --without NAMES, --leader, --last-release (7 min; needs root, nftables, Python, Go, Java 17 and Maven)',
       {
         needs: ['root', 'iproute2', 'nftables', 'go', 'java', 'python'],
         reads: ['clients', 'examples/plain-grpc', ...adapters('consul', 'dns')],

@@ -4,7 +4,7 @@
  * with 1.
  *
  *    npm run chaos -- [--minutes 1] [--seed N] [--members 3] [--tls] [--keep]
- *    npm run chaos -- --release 0.10.0                     mixes in members of a release at the same feature level
+ *    npm run chaos -- --last-release                       mixes in members of the last release
  *    npm run chaos -- --check DIRECTORY                    validates a saved history again
  *    npm run chaos -- --damage [--rounds 100] [--seed N]   corrupts members' files (damage/rounds.ts)
  *    npm run chaos -- --planted [--only name,…]            checks that a short chaos run finds each planted bug
@@ -49,7 +49,7 @@ const { values } = parseArgs({
     minutes: { type: 'string', default: '1' },
     seed: { type: 'string', default: String(Math.floor(Math.random() * 1_000_000)) },
     members: { type: 'string', default: '3' },
-    release: { type: 'string' },
+    'last-release': { type: 'boolean', default: false },
     check: { type: 'string' },
     tls: { type: 'boolean', default: false },
     keep: { type: 'boolean', default: false },
@@ -69,8 +69,8 @@ else if (values.check === undefined) await run();
 else process.exitCode = (await judge(values.check, [])) ? 0 : 1;
 
 async function run(): Promise<void> {
-  const { seed, minutes, members, release } = values;
-  const flags = `${values.tls ? ' --tls' : ''}${release ? ` --release ${release}` : ''}`;
+  const { seed, minutes, members } = values;
+  const flags = `${values.tls ? ' --tls' : ''}${values['last-release'] ? ' --last-release' : ''}`;
   const replay = `npm run chaos -- --minutes ${minutes} --seed ${seed} --members ${members}${flags}`;
   console.log(`seed ${seed}: ${replay}`);
   const directory = await mkdtemp(path.join(tmpdir(), 'quorate-chaos-'));
@@ -92,8 +92,8 @@ async function run(): Promise<void> {
 
 /** Runs a cluster under faults and records its history. */
 async function record(directory: string, seed: number, durationMs: number, members: number): Promise<Recorded> {
-  const { release, tls } = values;
-  const versions = release ? new VersionMix(await releasedCommand(release), seededRandom(seed + 2)) : undefined;
+  const { 'last-release': isMixed, tls } = values;
+  const versions = isMixed ? new VersionMix(await releasedCommand(), seededRandom(seed + 2)) : undefined;
   const recorder = new Recorder(directory);
   const world = await World.prepare(seededRandom(seed + 1), members, tls, versions);
   let started = performance.now();

@@ -1,14 +1,16 @@
-/** Backups whose client stops reading, on a real member. With RELEASE=0.6.0, that release runs instead. */
+/** Backups whose client stops reading, on a real member. With LAST_RELEASE=1, the last release runs instead. */
 import { execFile } from 'node:child_process';
 import { mkdir } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { pathToFileURL } from 'node:url';
 import { promisify } from 'node:util';
 import { expect, type TestContext, test } from 'vitest';
 import { limits } from '../../src/base/limits.js';
 import { thresholdsOf } from '../../src/replica/monitor/disk-thresholds.js';
 import { findSplitKeys } from '../../src/storage/leveldb-files/split-keys.js';
 import { kvService } from '../../src/wire/proto/gen/etcd.js';
-import { releasedCommand } from '../compat/built-release.js';
+import { releasedClient, releasedCommand } from '../compat/built-release.js';
+import { lastRelease, releaseOf } from '../compat/releases.js';
 import { ApiClient } from '../server/api-client.js';
 import { TestCluster } from '../support/cluster.js';
 import { until } from '../support/until.js';
@@ -36,7 +38,7 @@ async function start({ onTestFinished }: TestContext, { diskMiB, from, settings 
   });
   await mkdir(directory, { recursive: true });
   if (diskMiB) await run('mount', ['-t', 'tmpfs', '-o', `size=${diskMiB}m,mode=0700`, 'none', directory]);
-  const boot = async (release = process.env.RELEASE) => {
+  const boot = async (release = process.env.LAST_RELEASE && lastRelease.version) => {
     cluster.boot('n1', { script: release && (await releasedCommand(release)) });
     await cluster.leader();
   };
@@ -93,8 +95,12 @@ test('a role that is deleted during a stalled backup stays deleted', async (cont
 
 test('a role whose key 0.6.0 has split stays deleted after the upgrade', async (context) => {
   const member = await start(context, { from: '0.6.0' });
-  await deleteRoleDuringBackup(member);
+  const library = pathToFileURL(await releasedClient(releaseOf('0.6.0'))).href;
+  const { connect }: typeof import('../../src/client/index.js') = await import(library);
+  const client = connect({ endpoints: member.cluster.endpoints, timeoutMs: 60_000 });
+  await deleteRoleDuringBackup({ ...member, client });
   await member.cluster.kill('n1');
+  await client.close();
   const split = await findSplitKeys(member.cluster.dataDirectory('n1'));
   expect(split.filter(({ key }) => key.includes('role/large'))).toMatchObject([{ deleted: true }]);
   await member.boot();

@@ -1,4 +1,4 @@
-/** Members on file systems that faults.c emulates. With RELEASE=0.7.0, that release runs instead. */
+/** Members on file systems that faults.c emulates. With LAST_RELEASE=1, the last release runs instead. */
 import { execFileSync } from 'node:child_process';
 import { readdirSync, rmSync, statfsSync, statSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
@@ -23,7 +23,7 @@ async function prepare(fileSystem: string, settings = '') {
   });
   const library = path.join(cluster.directory, 'faults.so');
   execFileSync('cc', ['-shared', '-fPIC', '-o', library, fileURLToPath(new URL('faults.c', import.meta.url)), '-ldl']);
-  const script = process.env.RELEASE && (await releasedCommand(process.env.RELEASE));
+  const script = process.env.LAST_RELEASE && (await releasedCommand());
   vi.stubEnv('LD_PRELOAD', library);
   vi.stubEnv('QUORATE_FILE_SYSTEM', fileSystem);
   const boot = (options: BootOptions = {}) => cluster.boot('n1', { script, ...options });

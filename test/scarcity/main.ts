@@ -1,4 +1,4 @@
-/** `npm run verify -- scarcity [--release VERSION] [--only SCENARIO,…]` */
+/** `npm run verify -- scarcity [--last-release] [--only SCENARIO,…]` */
 import { once } from 'node:events';
 import { setTimeout as pause } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
@@ -14,15 +14,14 @@ import { Site } from './site.js';
 /** Only catches hangs. */
 const scenarioMs = 600_000;
 
-const text = { type: 'string' } as const;
-const { values } = parseArgs({ options: { release: text, only: text } });
+const { values } = parseArgs({ options: { 'last-release': { type: 'boolean' }, only: { type: 'string' } } });
 const names = values.only?.split(',') ?? Object.keys(scenarios);
 const unknown = names.find((name) => !Object.hasOwn(scenarios, name));
 if (unknown !== undefined) {
   console.error(`there is no scenario "${unknown}"; the scenarios are ${Object.keys(scenarios).join(', ')}`);
   process.exit(2);
 }
-const script = values.release && (await releasedCommand(values.release));
+const script = values['last-release'] ? await releasedCommand() : undefined;
 
 function report(line: string): void {
   console.log(`${String(Math.round(process.uptime())).padStart(4)} s  ${line}`);

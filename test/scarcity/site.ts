@@ -52,7 +52,7 @@ export class Site {
     });
   }
 
-  /** @param script the `quorate` command of a release */
+  /** @param script the `quorate` command of the last release */
   static async prepare(resources: Resources, script?: string): Promise<Site> {
     const cluster = await TestCluster.prepare({
       tls: true,

@@ -1,4 +1,4 @@
-/** `npm run verify -- aging [--release VERSION] [--only certificates,churn,tokens,timeline]` */
+/** `npm run verify -- aging [--last-release] [--only certificates,churn,tokens,timeline]` */
 import assert from 'node:assert/strict';
 import { setTimeout as pause } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
@@ -6,7 +6,7 @@ import { packageFile } from '../../../src/base/package.js';
 import { table } from '../../../src/terminal/output/table.js';
 import { checkout } from '../../clients/contract/libraries.js';
 import { releasedClient, releasedCommand, releasedLibraries } from '../../compat/built-release.js';
-import { releaseOf } from '../../compat/releases.js';
+import { lastRelease } from '../../compat/releases.js';
 import type { TestClusterOptions } from '../../support/cluster.js';
 import { until } from '../../support/until.js';
 import { allowAnonymous, churnCalledServices, churnPreviews, fillTimeline } from './churn.js';
@@ -31,16 +31,12 @@ const previews = 200;
 /** Two rounds exceed the 1,000 services that a library follows at once. */
 const calledServices = 550;
 
-const text = { type: 'string' } as const;
-const { values } = parseArgs({ options: { release: text, only: text } });
+const { values } = parseArgs({ options: { 'last-release': { type: 'boolean' }, only: { type: 'string' } } });
 const parts = values.only?.split(',') ?? ['certificates', 'churn', 'tokens', 'timeline'];
 // Only for this path does the test cluster tell the current limits from those that earlier builds have left in dist.
-const script = values.release ? await releasedCommand(values.release) : packageFile('dist/bin/quorate.cjs');
-const sources = values.release
-  ? {
-      clients: await releasedLibraries(releaseOf(values.release)),
-      typescript: await releasedClient(releaseOf(values.release)),
-    }
+const script = values['last-release'] ? await releasedCommand() : packageFile('dist/bin/quorate.cjs');
+const sources = values['last-release']
+  ? { clients: await releasedLibraries(lastRelease), typescript: await releasedClient(lastRelease) }
   : checkout;
 
 const problems: string[] = [];

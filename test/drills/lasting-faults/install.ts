@@ -1,11 +1,11 @@
-/** Builds the drill's programs, from this checkout or from a release. */
+/** Builds the drill's programs, from this checkout or from the last release. */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { packageFile } from '../../../src/base/package.js';
 import { checkout, libraries, libraryNames } from '../../clients/contract/libraries.js';
 import type { Launch } from '../../clients/languages.js';
 import { releasedClient, releasedCommand, releasedLibraries } from '../../compat/built-release.js';
-import { releaseOf } from '../../compat/releases.js';
+import { lastRelease } from '../../compat/releases.js';
 import { failoverExample } from '../../support/plain-grpc.js';
 
 export interface Installed {
@@ -24,10 +24,10 @@ export interface Installed {
 /** @param without the libraries to leave out */
 export async function install(
   directory: string,
-  version: string | undefined,
+  isLastRelease: boolean,
   without: readonly string[],
 ): Promise<Installed> {
-  const release = version === undefined ? undefined : releaseOf(version);
+  const release = isLastRelease ? lastRelease : undefined;
   const sources = release
     ? { clients: await releasedLibraries(release), typescript: await releasedClient(release) }
     : checkout;
@@ -39,7 +39,7 @@ export async function install(
   const hostsFile = path.join(directory, 'hosts');
   writeFileSync(hostsFile, '');
   return {
-    script: release ? await releasedCommand(release.version) : packageFile('dist/cli/main.js'),
+    script: release ? await releasedCommand() : packageFile('dist/cli/main.js'),
     client: release && sources.typescript,
     libraries: built,
     plainGrpc: await failoverExample(),

@@ -1,4 +1,4 @@
-/** `npm run verify -- lasting-faults [--events A,B] [--without NAME,…] [--leader] [--release VERSION]` */
+/** `npm run verify -- lasting-faults [--events A,B] [--without NAME,…] [--leader] [--last-release]` */
 import { parseArgs } from 'node:util';
 import { isolated } from '../without-network.js';
 import { events } from './events.js';
@@ -7,8 +7,9 @@ import { readersOf } from './readers.js';
 import { runLastingFaults } from './run.js';
 
 const text = { type: 'string' } as const;
+const flag = { type: 'boolean', default: false } as const;
 const { values } = parseArgs({
-  options: { events: text, without: text, leader: { type: 'boolean', default: false }, release: text, installed: text },
+  options: { events: text, without: text, leader: flag, 'last-release': flag, installed: text },
 });
 const without = values.without?.split(',') ?? [];
 const names = values.events?.split(',') ?? Object.keys(events);
@@ -20,7 +21,7 @@ if (unknown.length > 0) {
 
 const installed = await isolated(
   values.installed,
-  (directory) => install(directory, values.release, without),
+  (directory) => install(directory, values['last-release'], without),
   // A private mount namespace gives only the drill these host names.
   ({ hostsFile }) => [
     'unshare',

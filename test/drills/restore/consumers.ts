@@ -9,7 +9,7 @@ import { pathToFileURL } from 'node:url';
 import { packageFile } from '../../../src/base/package.js';
 import { releasedClient } from '../../compat/built-release.js';
 import { collect, launch } from '../../compat/processes.js';
-import { releaseOf } from '../../compat/releases.js';
+import { lastRelease, type Release } from '../../compat/releases.js';
 import { freePort } from '../../support/ports.js';
 import type { Row } from '../drill.js';
 import type { Login } from '../program.js';
@@ -28,10 +28,10 @@ export interface Consumer extends Row {
   start(site: Site, login: Login): Promise<Running>;
 }
 
-function program(file: string, name: string, release?: string): Consumer['start'] {
+function program(file: string, name: string, release?: Release): Consumer['start'] {
   return async (site, login) => {
-    const service = `owner-${release?.replaceAll('.', '') ?? 'current'}`;
-    const library = release && pathToFileURL(await releasedClient(releaseOf(release))).href;
+    const service = release ? 'owner-released' : 'owner-current';
+    const library = release && pathToFileURL(await releasedClient(release)).href;
     const input = { ...login, members: site.cluster.members, program: name, service, library };
     let held: string | undefined;
     const child = await site.run<ProgramInput, ModeMessage>(
@@ -88,7 +88,7 @@ async function agent(site: Site, login: Login): Promise<Running> {
   return { child, mode: () => defined, owns: { service, change } };
 }
 
-function nativeClients(label: string, release?: string): Consumer[] {
+function nativeClients(label: string, release?: Release): Consumer[] {
   return [
     { name: `${label}, config view`, start: program('native', 'config', release) },
     { name: `${label}, registry view`, start: program('native', 'instances', release) },
@@ -98,7 +98,7 @@ function nativeClients(label: string, release?: string): Consumer[] {
 
 export const consumers: readonly Consumer[] = [
   ...nativeClients('TypeScript'),
-  ...nativeClients('0.3.0', '0.3.0'),
+  ...nativeClients('last release', lastRelease),
   { name: 'config sync', start: fileSync },
   { name: 'agent', start: agent },
   { name: 'HTTP', start: program('wire', 'http') },

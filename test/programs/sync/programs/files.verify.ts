@@ -3,8 +3,9 @@ import { execFile, spawn } from 'node:child_process';
 import { existsSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import path from 'node:path';
 import { promisify } from 'node:util';
-import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
+import { afterAll, beforeAll, beforeEach, expect, it, onTestFinished } from 'vitest';
 import type { ConfigClient } from '../../../../src/client/index.js';
+import { removeDirectory, temporaryDirectory } from '../../../../src/testing/cleanup.js';
 import { releasedCommand } from '../../../compat/built-release.js';
 import { runOrThrow } from '../../../compat/processes.js';
 import { TestCluster } from '../../../support/cluster.js';
@@ -13,19 +14,32 @@ import { freePort } from '../../../support/ports.js';
 import { until } from '../../../support/until.js';
 
 const run = promisify(execFile);
+const viperCommand = path.join(temporaryDirectory(), 'viper');
 let cluster: TestCluster;
-let config: ConfigClient;
 let released: string;
 const at = (name: string) => path.join(cluster.directory, name);
 const read = (name: string) => readFileSync(at(name), 'utf8');
 
 beforeAll(async () => {
-  cluster = await TestCluster.start({ members: 1 });
-  config = cluster.client().config;
   released = await releasedCommand('0.3.0');
-  await runOrThrow(['go', 'build', '-o', at('viper'), '.'], { cwd: path.join(import.meta.dirname, 'viper') });
+  await runOrThrow(['go', 'build', '-o', viperCommand, '.'], { cwd: path.join(import.meta.dirname, 'viper') });
 });
-afterAll(() => cluster?.stop());
+afterAll(() => removeDirectory(path.dirname(viperCommand)));
+
+/** Each test starts with a member of the release. */
+beforeEach(async () => {
+  cluster = await TestCluster.prepare({ members: 1 });
+  cluster.boot('n1', { script: released });
+  await cluster.leader();
+  return () => cluster.stop();
+});
+
+async function upgrade(): Promise<ConfigClient> {
+  await cluster.signal('n1', 'SIGTERM');
+  cluster.boot('n1');
+  await cluster.leader();
+  return cluster.client().config;
+}
 
 function stopAfterTest(program: RunningCommand): RunningCommand {
   onTestFinished(async () => {
@@ -35,9 +49,12 @@ function stopAfterTest(program: RunningCommand): RunningCommand {
   return program;
 }
 
+function configOfRelease(...line: string[]): Promise<unknown> {
+  return run(process.execPath, [released, 'config', ...line, '--endpoints', cluster.endpoints.join()]);
+}
+
 function syncWithRelease(name: string): Promise<unknown> {
-  const line = ['config', 'sync', `prod/${name}`, at(name), '--once', '--endpoints', cluster.endpoints.join()];
-  return run(process.execPath, [released, ...line]);
+  return configOfRelease('sync', `prod/${name}`, at(name), '--once');
 }
 
 /** Lists files as a loader for ConfigMap volumes does. */
@@ -50,11 +67,12 @@ function walk(directory: string): string[] {
 
 it.each(['new', 'converted'])('Viper hears all 3 changes in a %s directory', async (name) => {
   const file = 'app.yaml';
-  await config.put(`prod/${name}/${file}`, 'n: 0');
-  await config.put(`prod/${name}/other`, 'unchanged');
-  const isOld = name === 'converted';
-  await (isOld ? syncWithRelease(name) : quorate(cluster, 'config', 'sync', `prod/${name}`, name, '--once'));
-  const viper = stopAfterTest(new RunningCommand(spawn(at('viper'), [at(`${name}/${file}`)])));
+  await configOfRelease('put', `prod/${name}/${file}`, 'n: 0');
+  await configOfRelease('put', `prod/${name}/other`, 'unchanged');
+  if (name === 'converted') await syncWithRelease(name);
+  const config = await upgrade();
+  if (name === 'new') await quorate(cluster, 'config', 'sync', `prod/${name}`, name, '--once');
+  const viper = stopAfterTest(new RunningCommand(spawn(viperCommand, [at(`${name}/${file}`)])));
   await until('Viper has started', () => viper.output === '0\n');
   stopAfterTest(start(cluster, 'config', 'sync', `prod/${name}`, name));
   for (const n of [1, 2, 3]) {
@@ -65,12 +83,13 @@ it.each(['new', 'converted'])('Viper hears all 3 changes in a %s directory', asy
 });
 
 it('converts a directory of 0.3.0 without the cluster, and keeps its files and .quorate/current working', async () => {
-  await config.put('prod/old/gone', 'deleted later');
-  await config.put('prod/old/sub/a', '1');
-  await config.put('prod/old/same', 'same');
+  await configOfRelease('put', 'prod/old/gone', 'deleted later');
+  await configOfRelease('put', 'prod/old/sub/a', '1');
+  await configOfRelease('put', 'prod/old/same', 'same');
   await syncWithRelease('old');
-  await config.delete('prod/old/gone');
+  await configOfRelease('delete', 'prod/old/gone');
   await syncWithRelease('old');
+  const config = await upgrade();
   const { ino, mtimeMs } = statSync(at('old/same'));
   const sync = (...options: string[]) => quorate(cluster, 'config', 'sync', 'prod/old', 'old', '--once', ...options);
 
@@ -91,11 +110,11 @@ it('converts a directory of 0.3.0 without the cluster, and keeps its files and .
 });
 
 it('does not convert a directory that 0.3.0 is still syncing into', async () => {
-  await config.put('prod/busy/a', '1');
+  await configOfRelease('put', 'prod/busy/a', '1');
   const line = ['config', 'sync', 'prod/busy', at('busy'), '--endpoints', cluster.endpoints.join()];
   stopAfterTest(new RunningCommand(spawn(process.execPath, [released, ...line])));
   await until('it has synced', () => existsSync(at('busy/a')));
   expect(await quorate(cluster, ...line, '--once')).toMatchObject({ code: 4 });
-  await config.put('prod/busy/a', '2');
+  await configOfRelease('put', 'prod/busy/a', '2');
   await until('0.3.0 still follows', () => read('busy/a') === '2');
 });
