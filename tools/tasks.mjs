@@ -22,7 +22,7 @@ const languageExample = (name, needs) => [
 const tasks = {
   verify: {
     all: [
-      'For a release candidate: runs the tasks below, except those of soak, on HEAD in a worktree, and prints one table; --affected RANGE selects tasks (4.5 h; needs root, Debian and micromamba)',
+      'For a release candidate: runs the tasks below, except those of soak, on HEAD in a worktree, and prints one table; --affected RANGE selects tasks (4 h; needs root, Debian and micromamba)',
       { isRunner: true },
       [...ts('tools/verify/main.ts'), 'all'],
     ],
