@@ -30,6 +30,7 @@ describe.each([
   it.each([
     ['truncated JSON', 'a.json', '{}', '{"a":', 'not valid JSON'],
     ['an error message as an env file', 'a.env', 'A=1', 'Error: no such file', 'not a valid env file'],
+    ['an env file that ends inside quotes', 'a.env', 'A=1', 'A=1\nKEY="-----BEGIN\nabc=\n', 'closing quote at line 2'],
     ['properties in Latin-1', 'a.properties', 'a=1', latin1('a=é'), 'not UTF-8'],
     ['an empty file over YAML', 'a.yaml', 'a: 1', '', 'is empty'],
     ['a newline over text', 'a', 'text', '\n', 'is empty'],
@@ -59,6 +60,9 @@ describe.each([
   it.each([
     ['custom YAML tags', 'a.yaml', 'a: !Ref b'],
     ['a new empty document', 'a.yaml', ''],
+    ['an env file with text after quotes, as shells allow', 'a.env', 'BIN="$HOME"/bin\nNAME=O\'Neil'],
+    ['an encrypted env file', 'a/.env.gpg', Buffer.from([0x8c, 0x0d, 0x04, 0x09, 0xff])],
+    ['the template of an env file', 'a/.env.tmpl', '{{ range . }}'],
     ['Latin-1 without a declared format', 'a', latin1('é')],
   ])('accepts %s', async (_, key, content) => {
     save(`conf/${key}`, content);
@@ -72,6 +76,21 @@ it('a stable version in another format excuses nothing', async () => {
 });
 
 describe('a byte order mark', () => {
+  it.each(['config put prod/a --file conf/a', 'config push conf prod'])(
+    'is not assumed by "%s" in random bytes that start like one',
+    async (line) => {
+      const key = Buffer.from('feff4192337485662758112293445566', 'hex');
+      save('conf/a', key);
+      expect(await quorate(line)).toMatchObject(ok);
+      expect(stored('a')).toEqual(key);
+    },
+  );
+
+  it.each(['7', 'pässword', '名=值\r\n'])('is converted in text without a format: %j', async (text) => {
+    expect(await quorate('config put prod/a -', { input: utf16(text) })).toMatchObject(ok);
+    expect(stored('a')).toEqual(Buffer.from(text));
+  });
+
   it.each([Buffer.from('\uFEFF{}\r\n'), utf16('{}\r\n')])('is converted, and nothing else is: %#', async (input) => {
     expect(await quorate('config put prod/a.json - --strict', { input })).toMatchObject(ok);
     expect(stored('a.json')).toEqual(Buffer.from('{}\r\n'));

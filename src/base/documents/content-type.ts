@@ -41,9 +41,12 @@ export function contentTypeOfExtension(name: string): string {
   return format && format !== 'env' ? mediaTypes[format] : '';
 }
 
+/** Names such as `.env.gpg` and `.env.j2` are made from an env file, or make one. */
+const derivedEnding = /\.(?:age|asc|enc|gpg|pgp|sig|erb|j2|tmpl|tpl|md)$/i;
+
 /** Infers the content type of a new document from its name. Returns an empty string if it needs none. */
 export function contentTypeFor(name: string): string {
-  const needsEnvType = formatOfName(name) === 'env' && !formatOfExtension(name);
+  const needsEnvType = formatOfName(name) === 'env' && !formatOfExtension(name) && !derivedEnding.test(name);
   return contentTypeOfExtension(name) || (needsEnvType ? mediaTypes.env : '');
 }
 

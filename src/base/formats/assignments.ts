@@ -78,10 +78,11 @@ const envLine = new RegExp(
 );
 
 /**
- * @param strict true to reject unbalanced quotes, which each application reads differently
+ * @param quotes `closed` rejects a quote that is never closed. `whole` also rejects text after the closing quote, which
+ * each application reads differently.
  * @throws Malformed
  */
-export function readEnv(text: string, { strict = false } = {}): EnvLine[] {
+export function readEnv(text: string, quotes?: 'closed' | 'whole'): EnvLine[] {
   return [...withLineFeeds(text).matchAll(envLine)].flatMap((match) => {
     const [written, exported, key, inQuotes, rest = ''] = match;
     if (written.startsWith('#')) return [];
@@ -93,7 +94,7 @@ export function readEnv(text: string, { strict = false } = {}): EnvLine[] {
     const inner = inQuotes?.slice(1, -1);
     // Other backslashes are literal, as in dotenv and Node.js, so that "D:\files\tmp" and "\\host" survive.
     const quoted = inQuotes?.startsWith('"') ? inner?.replace(/\\r(?=\\n)|\\[n"]/g, unescaped) : inner;
-    if (strict && (quoted === undefined ? /^["'`]/ : /^\s*[^\s#]/).test(rest))
+    if (quoted === undefined ? quotes && /^["'`]/.test(rest) : quotes === 'whole' && /^\s*[^\s#]/.test(rest))
       throw malformed('expected the value to end with its closing quote');
     const assigned = written.slice(written.indexOf('=') + 1);
     const comment = /(?<!\s)\s+#.*/s.exec(quoted === undefined ? assigned : rest)?.[0] ?? '';

@@ -114,7 +114,7 @@ function entriesOf(document: ConfigDocument, format: Format, text: string): Entr
       if (!isMapping(root)) throw new Malformed('is not a JSON object, so it cannot be expanded');
       return [...leavesOf(root, '')];
     }
-    const sections = format === 'env' ? [readEnv(text, { strict: true })] : readProperties(text);
+    const sections = format === 'env' ? [readEnv(text, 'whole')] : readProperties(text);
     if (sections.length > 1) throw new Malformed('has several sections (#---), so it cannot be expanded');
     const entries = sections.flat().map(({ key, value, written }) => ({
       // Spring binds hosts[0] from HOSTS_0.

@@ -10,6 +10,9 @@ import { bomEncoding } from '../../base/text/byte-order-mark.js';
 /** Matches control characters that do not occur in text, and the replacement character for undecodable bytes. */
 const nonText = /[^\P{Cc}\t\n\f\r]|\uFFFD/u;
 
+/** Random bytes, such as a key, may start like UTF-16 and decode without an error. But they then have next to no ASCII. */
+const plausibleText = /^\p{ASCII}*$|\p{ASCII}.*\p{ASCII}/su;
+
 const xmlEncoding = /^(<\?xml\s[^>]*?\bencoding\s*=\s*["'])([\w.:-]+)/;
 
 /** Rewrites an XML declaration to say UTF-8. Otherwise an XML parser would misread the converted text. */
@@ -23,6 +26,7 @@ export function declaringUtf8(text: string): string {
 function textIn(bytes: Uint8Array): string | undefined {
   const { text, problem } = decodeTextFile(bytes);
   if (problem !== undefined || nonText.test(text)) return undefined;
+  if (!isUtf8(bytes) && !plausibleText.test(text)) return undefined;
   return bomEncoding(bytes) ? declaringUtf8(text) : text;
 }
 

@@ -29,7 +29,10 @@ const parsers = {
   TOML: async () => (await import('../../base/formats/toml.js')).readToml,
   XML: async () => (await import('../../base/formats/xml.js')).checkXml,
   properties: async () => checkProperties,
-  env: async () => (await import('../../base/formats/assignments.js')).readEnv,
+  env: async () => {
+    const { readEnv } = await import('../../base/formats/assignments.js');
+    return (text: string) => readEnv(text, 'closed');
+  },
 };
 
 /** java.util.Properties rejects only one thing: a `\u` without four hex digits, as in `C:\users`. */
