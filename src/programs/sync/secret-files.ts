@@ -135,9 +135,13 @@ function textWithReferences(document: ConfigDocument): string | undefined {
  */
 const keyedReference = /(?:(?:\{\s*|^[ \t]*|\.)\\?["']\$secret\\?["']|\.\$secret)[ \t]*[=:]\s*\\?["']?[\w.-]+\\?\//m;
 
-function hasUnsupportedReference({ value }: ConfigDocument): boolean {
+const commentLine = /^[ \t]*(?:[#!;]|\/\/).*/gm;
+
+/** Examples in comments and in Markdown do not count. */
+function hasUnsupportedReference({ key, value }: ConfigDocument): boolean {
   const bytes = asBuffer(value);
-  return bytes.includes('$secret') && keyedReference.test(bytes.toString('latin1'));
+  if (!bytes.includes('$secret') || /\.md$/i.test(key)) return false;
+  return keyedReference.test(bytes.toString('latin1').replace(commentLine, ''));
 }
 
 /** JSON is read as YAML, whose parser knows where each node is. The rest of the file can then stay as it is. */

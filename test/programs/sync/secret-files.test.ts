@@ -15,6 +15,7 @@ const otherFormats = [
   ['app.env', 'PASSWORD={"$secret": "prod/db"}'],
   ['app.env', 'PASSWORD="{\\"$secret\\": \\"prod/db\\"}"'],
   ['app.properties', 'password.$secret=prod/db'],
+  ['app.properties', '# The database\rpassword.$secret=prod/db'],
   ['app', '{\n  "$secret": "prod/db"\n}'],
 ];
 
@@ -36,6 +37,9 @@ it.each([
   ['config.php', `<?php\n$all = [\n  "$secret" => 'a/b'];\nif ('x'.$secret == 'a/b') echo $a ? "$secret" : 'a/b';`],
   ['start.sh', 'if [ "$secret" = "a/b" ]; then exit; fi'],
   ['app.json', '{"command": "echo $secret"}'],
-])('does not take a variable in %s for a reference: %s', async (name, text) => {
+  ['app.properties', '# p = {"$secret": "a/b"}\n! q.$secret=a/b\na=1'],
+  ['app.toml', 'a = 1\r\n  # p = { "$secret" = "a/b" }'],
+  ['README.md', 'Write `{"$secret": "a/b"}`.'],
+])('does not take a variable or an example in %s for a reference: %s', async (name, text) => {
   expect(await resolve(name, text)).toEqual(documentsOf({ [name]: text }));
 });
