@@ -118,8 +118,8 @@ Examples:
       if (options.fromZookeeper) return importZooKeeper(options, settings, terminal);
       if (options.fromConsulExport !== undefined) {
         const { importConsulExport } = await import('../../programs/import/consul/export-file.js');
-        const { fromConsulExport, encoding, keepExtra = false } = options;
-        const source = { file: fromConsulExport, encoding, prefix: consulPrefix(options), keepExtra };
+        const { fromConsulExport, encoding, keepExtra = false, force = false } = options;
+        const source = { file: fromConsulExport, encoding, prefix: consulPrefix(options), keepExtra, force };
         return importConsulExport(source, settings, terminal);
       }
       const { fromEtcd, prefix = '' } = options;

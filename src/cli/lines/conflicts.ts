@@ -31,7 +31,7 @@ export async function findConflicts(lines: AsyncIterable<AnyLine>, session: Sess
         conflicts.delete(id);
       } else if (current !== undefined && !expected.has(id)) {
         const name = line.kind === 'key' ? quoteKey(line.key) : line.name;
-        conflicts.set(id, current === 'unreadable' ? `${name} (you may not read it)` : name);
+        conflicts.set(id, current === 'unreadable' ? `${name} (not compared, because you may not read it)` : name);
       }
     }
   }

@@ -92,7 +92,7 @@ async function checkedLines(
   if (conflicts.count === 0) return read();
   for (const line of conflicts.lines('the cluster has different values for:')) terminal.writeError(line);
   throw new CommandError(
-    `nothing was written: ${counted(conflicts.count, 'value')} would be overwritten; add --force, or remove those lines`,
+    `nothing was written: ${counted(conflicts.count, 'value')} could be overwritten; add --force, or remove those lines`,
     CommandExit.PRECONDITION,
   );
 }

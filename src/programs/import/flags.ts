@@ -37,7 +37,7 @@ const sourcesByFlag: Readonly<Record<string, readonly string[]>> = {
   '--skip': archives,
   '--secret': archives,
   '--no-secret': archives,
-  '--force': [file, ...archives],
+  '--force': [file, consulExport, ...archives],
   '--accept-incomplete': archives,
   '--dry-run': archives,
   '--yes': archives,

@@ -7,6 +7,8 @@ import { CommandError, CommandExit } from '../../../terminal/exit-codes.js';
 import { toUtf8 } from '../../../terminal/files/to-utf8.js';
 import { counted } from '../../../terminal/output/table.js';
 import type { Terminal } from '../../../terminal/terminal.js';
+import { quoteKey } from '../key-range.js';
+import { Listing } from '../listing.js';
 import { ConsulServer } from './consul-server.js';
 import { SourceComparison } from './findings.js';
 import { flags, orElse, parseWithSchema, text } from './json.js';
@@ -19,6 +21,8 @@ export interface ExportOptions {
   readonly encoding: string | undefined;
   readonly prefix: string;
   readonly keepExtra: boolean;
+  /** Overwrites keys that have a different value in the cluster. */
+  readonly force: boolean;
 }
 
 /**
@@ -57,6 +61,7 @@ export async function importConsulExport(
   const keys = new KeyCopy(cluster, prefix, new Map());
   const comparison = new SourceComparison(options.keepExtra);
   try {
+    if (!options.force) rejectConflicts(await keys.conflictsWith(items), terminal);
     await keys.sync(source);
     await keys.compare(source, comparison);
   } finally {
@@ -74,6 +79,17 @@ export async function importConsulExport(
     advice: '--keep-extra accepts keys that only the cluster has',
   };
   report(comparison, summary, settings.format, terminal);
+}
+
+function rejectConflicts(keys: readonly string[], terminal: Terminal): void {
+  if (keys.length === 0) return;
+  const listing = new Listing();
+  for (const key of keys) listing.add(quoteKey(Buffer.from(key)));
+  for (const line of listing.lines('the cluster has different values for:')) terminal.writeError(line);
+  throw new CommandError(
+    `nothing was written: ${counted(keys.length, 'key')} would be overwritten; add --force, or remove those entries`,
+    CommandExit.PRECONDITION,
+  );
 }
 
 async function readExport({ file, encoding, prefix }: ExportOptions, terminal: Terminal): Promise<Items> {

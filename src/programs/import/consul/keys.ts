@@ -63,6 +63,12 @@ export class KeyCopy {
     private readonly save: () => Promise<void> = () => Promise.resolve(),
   ) {}
 
+  /** Returns the keys that the cluster has with a different value or flags. */
+  async conflictsWith(items: Items): Promise<string[]> {
+    const { items: here } = await readKeys(this.cluster, this.prefix);
+    return [...items.values()].filter((item) => !isSame(here.get(item.Key) ?? item, item)).map(({ Key }) => Key);
+  }
+
   /** @param signal stops the sync between two writes */
   async sync({ items, isComplete }: SourceKeys, signal?: AbortSignal): Promise<void> {
     for (const key of this.handled.keys()) if (!items.has(key)) this.handled.delete(key);

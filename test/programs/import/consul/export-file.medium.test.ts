@@ -48,9 +48,20 @@ it("reads the response of Consul's API from standard input, and applies --prefix
 it('reports a key that a newer export lacks, and deletes nothing', async () => {
   await importFile(exported);
   const newer = '[{"key":"app/grüße","flags":0,"value":""}]';
-  expect(await importFile(newer)).toEqual({ code: 1, text: expect.stringContaining('"app/folder/"') });
+  expect(await importFile(newer, '--force')).toEqual({ code: 1, text: expect.stringContaining('"app/folder/"') });
   expect((await importFile(newer, '--keep-extra')).code).toBe(0);
   expect(await test.keys()).toHaveLength(2);
+});
+
+it('overwrites a key that has changed only with --force', async () => {
+  const entry = (key: string, value: string) => ({ key, flags: 0, value });
+  const codeOf = async (...terms: Parameters<typeof importFile>) => (await importFile(...terms)).code;
+  const first = JSON.stringify([entry('a', 'MQ==')]);
+  expect([await codeOf(first), await codeOf(first)]).toEqual([0, 0]);
+  const second = JSON.stringify([entry('a', 'Mg=='), entry('b', 'Mg==')]);
+  expect(await importFile(second)).toEqual({ code: 4, text: expect.stringMatching(/"a".*--force/s) });
+  expect(await test.keys()).toEqual(['a']);
+  expect([await codeOf(second, '--force'), await codeOf(second)]).toEqual([0, 0]);
 });
 
 it('fails for an empty export, which is what a token without permissions gets', async () => {
