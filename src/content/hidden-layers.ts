@@ -47,8 +47,8 @@ export function checkText(own: JobDocument, layers: readonly JobDocument[], part
   const command = (type: string) => `quorate config layers ${names} --content-type ${type}`;
   const advice =
     formatOfName(own.key) === 'env'
-      ? `to merge them, set "contentType" in a manifest, or run this and retry: ${command(mediaTypes.env)} (text/plain replaces them)`
-      : `if that is intended, set "contentType" in a manifest, or run this and retry: ${command('text/plain')}`;
+      ? `to merge them, set "contentType" in the manifest if you use apply, or else run this and retry: ${command(mediaTypes.env)} (text/plain replaces them)`
+      : `if that is intended, set "contentType" in the manifest if you use apply, or else run this and retry: ${command('text/plain')}`;
   throw invalid(
     own,
     `${own.name} has no content type, so it is not merged, and its text would replace all lines of ${hidden.name}; ${advice}`,
