@@ -233,7 +233,7 @@ describe('config watch', () => {
     await until('the initial state is printed', () => people.lines().length === 1 && programs.lines().length === 1);
     await quorate(['config', 'put', 't7/a', 'two\nlines']);
     await quorate('config put t7/b other');
-    await quorate('config delete t7/a');
+    await quorate('config delete t7/a --yes');
     await until('the changes are printed', () => people.lines().length === 4 && programs.lines().length === 3);
     expect(await people.stop()).toBe(0);
     expect(await programs.stop()).toBe(0);
