@@ -94,6 +94,6 @@ it('the CLI keeps the type for callers who may write but not read', async () => 
 it('the CLI infers the type of a new document only', async () => {
   await client().config.put('prod/old.json', '1', { contentType: '' });
   const keys = ['a.json', 'a.YML', 'a.toml', 'a.properties', 'json', 'old.json'];
-  for (const key of keys) await quorate(`config put prod/${key} 1`);
+  for (const key of keys) await quorate(`config put prod/${key} 1 --unchecked`);
   expect(keys.map(typeOf)).toEqual([json, 'application/yaml', 'application/toml', 'text/x-java-properties', '', '']);
 });
