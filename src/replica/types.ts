@@ -69,7 +69,7 @@ type MemberAction =
 export interface MemberLag {
   /** True if it cannot send to the leader. */
   readonly isDisconnected: boolean;
-  /** True if a peer has applied entries that it has not. */
+  /** True if a peer has applied entries that it has not, or if news of them would arrive late. */
   readonly missesCommits: boolean;
 }
 

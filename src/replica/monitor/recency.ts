@@ -2,8 +2,9 @@
  * How recent this member's state is. It keeps two facts, and everything else is a threshold on them:
  * 1. The age: the time since this member sent the newest read index request whose index it has applied. Queues, late
  *    timers and deposed leaders can only make it too old.
- * 2. Whether another member may be better off: a peer has applied entries that this member lacks, or it has no two-way
- *    contact with a leader. The age alone does not show that, because all members can be slow at once.
+ * 2. Whether another member may be better off: a peer has applied entries that this member lacks, it has no two-way
+ *    contact with a leader, or the leader's messages arrive late. The age alone does not show that, because all members
+ *    can be slow at once.
  */
 import type { MemberId } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
@@ -30,7 +31,7 @@ interface Parts {
 type Options = Pick<ReplicaOptions, 'identity' | 'scheduler' | 'electionTicks' | 'heartbeatTicks' | 'tickMs'>;
 
 export class Recency implements StateRecency {
-  private readonly limits: { readonly silentMs: number; readonly currentMs: number; readonly behindMs: number };
+  private readonly limits: Readonly<Record<'silentMs' | 'currentMs' | 'behindMs' | 'delayedMs', number>>;
   private readonly startedAt: number;
   /** When each unanswered read index request was sent, by token. */
   private readonly requests = new Map<number, number>();
@@ -52,10 +53,15 @@ export class Recency implements StateRecency {
   private readonly repliedAt = new Map<MemberId, number>();
   /** When this member last had a leader, and no reason to think that it had missed commits. */
   private ledAt = never;
+  /** When the newest answered request was sent, or contact began. Unlike the age, it does not wait for a disk. */
+  private answeredAt: number;
+  /** When a reply, or a part of a large message, last arrived from the leader. */
+  private receivedAt = never;
 
   hasBeenFresh = false;
   private isStale = true;
   private isTrailing = false;
+  private isDelayed = false;
   private hasCaughtUp = false;
 
   constructor(
@@ -67,8 +73,9 @@ export class Recency implements StateRecency {
       silentMs: Math.max(limits.staleAfterMs, 2 * electionMs),
       currentMs: Math.max(limits.currentForMs, 3 * electionMs),
       behindMs: Math.max(limits.replicaLagMs, 2 * electionMs),
+      delayedMs: Math.max(3 * limits.replicaLagMs, 4 * electionMs),
     };
-    this.startedAt = this.contactAt = this.now;
+    this.startedAt = this.contactAt = this.answeredAt = this.now;
   }
 
   // ---- thresholds. They read the clock, so that they hold at once in a process that resumes after a pause. ----
@@ -112,7 +119,7 @@ export class Recency implements StateRecency {
     const isUnreached = this.now - (this.unreachedAt ?? this.now) > this.limits.silentMs && !this.reaches(leader);
     const isDisconnected = role !== 'leader' && this.lostContactMs > 0 && isUnreached;
     return isDisconnected || this.isTrailing
-      ? { isDisconnected, missesCommits: this.reported.oldestAt <= this.now }
+      ? { isDisconnected, missesCommits: this.isDelayed || this.reported.oldestAt <= this.now }
       : undefined;
   }
 
@@ -147,6 +154,8 @@ export class Recency implements StateRecency {
     const sentAt = this.requests.get(token);
     if (sentAt === undefined) return;
     this.requests.delete(token);
+    this.answeredAt = Math.max(this.answeredAt, sentAt);
+    this.receivedAt = this.now;
     this.readIndexes.supersede(index, sentAt);
     this.readIndexes.add(index, sentAt);
     this.onApplied();
@@ -186,6 +195,7 @@ export class Recency implements StateRecency {
 
   /** Called while a large message from a peer delays its heartbeats or replies. */
   onSending(from: MemberId): void {
+    if (from === this.parts.consensus.raft.state.leader) this.receivedAt = this.now;
     this.onLeaderHeard(from);
     this.onReply(from);
   }
@@ -199,6 +209,7 @@ export class Recency implements StateRecency {
     this.onReply(this.options.identity.memberId);
     this.isStale ||= this.isSilent;
     if (commit > appliedIndex()) this.committed.add(commit, this.now);
+    this.isDelayed ||= this.hasLateReplies;
     this.updateTrailing();
     this.hasCaughtUp = this.isCurrent && !isInstalling;
     if (leader === undefined) this.requestedAt = never;
@@ -226,6 +237,7 @@ export class Recency implements StateRecency {
       // Contact does not show what this member has missed meanwhile.
       this.isStale = true;
       this.requestedAt = never;
+      this.answeredAt = this.now;
     }
     this.contactAt = at;
     this.silentTicks = 0;
@@ -241,8 +253,11 @@ export class Recency implements StateRecency {
     if (applied !== this.applied) this.progressedAt = now;
     this.applied = applied;
     const missingMs = now - this.reported.oldestAt;
-    if (missingMs <= limits.staleAfterMs) this.isTrailing = false;
-    else if (this.isTrailing) this.isTrailing = ageMs > 0.8 * this.limits.behindMs;
+    const hasRecovered = ageMs <= 0.8 * this.limits.behindMs;
+    this.isDelayed &&= !hasRecovered;
+    if (this.isDelayed) this.isTrailing = true;
+    else if (missingMs <= limits.staleAfterMs) this.isTrailing = false;
+    else if (this.isTrailing) this.isTrailing = !hasRecovered;
     else {
       // The leader sends more only once earlier entries are on this member's disk.
       const diskMs = this.parts.consensus.raft.diskLatency().graceTicks * this.options.tickMs;
@@ -250,6 +265,17 @@ export class Recency implements StateRecency {
       this.isTrailing = Math.min(missingMs, now - this.progressedAt) > limitMs || ageMs > 2 * limitMs;
     }
     this.isStale ||= this.isTrailing;
+  }
+
+  /**
+   * True if the leader's messages wait in a long queue. Its reports wait there too, so without another peer, nothing else
+   * shows what this member lacks. A leader that sends neither replies nor entries may only be waiting for its first commit.
+   */
+  private get hasLateReplies(): boolean {
+    const { answeredAt, limits } = this;
+    if (this.now - answeredAt <= limits.delayedMs || this.isSilent) return false;
+    const isSending = Math.max(this.receivedAt, this.progressedAt) - answeredAt > limits.behindMs;
+    return isSending && this.parts.consensus.raft.state.role !== 'leader';
   }
 
   /** A connection that drops packets can look open for long. A busy one delays reports too, but not the log. */

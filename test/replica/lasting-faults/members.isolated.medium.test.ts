@@ -160,6 +160,66 @@ describe('a follower on a thin link', () => {
   });
 });
 
+describe("the only voter's learner, which gets all its messages late,", () => {
+  async function startLearner() {
+    const scene = await Scene.start(1_000, 3_000, { size: 1 });
+    const learner = await scene.cluster.addLearner();
+    await scene.run(2_000);
+    return { scene, learner, link: scene.slowDown(scene.leader, learner, {}), freshness: scene.freshnessOf(learner) };
+  }
+
+  it('reports its true age on a thin link from 20 s on, and recovers by itself', async () => {
+    const { scene, learner, link, freshness } = await startLearner();
+    scene.value = Buffer.alloc(2_000);
+    link.quality = { bytesPerSecond: 3_000 };
+    scene.observe = () => {
+      const ageMs = scene.trueAgeMs(learner);
+      if (ageMs < 8_000) expect(freshness.staleMs).toBe(0);
+      if (ageMs > 20_000) expect(freshness.staleMs).toBeGreaterThanOrEqual(ageMs);
+      expect(freshness.staleMs).toBeLessThan(ageMs + 2_500);
+    };
+    await scene.run(50_000);
+    expect([scene.trueAgeMs(learner) > 25_000, freshness.isCutOff]).toEqual([true, true]);
+    expect(learner.running.status().lag).toEqual({ isDisconnected: false, missesCommits: true });
+
+    scene.observe = () => {};
+    link.quality = {};
+    await scene.run(1_500);
+    expect([freshness.staleMs, freshness.isCutOff, learner.running.isCurrent]).toEqual([0, false, true]);
+  });
+
+  it('reports its age during one large write', async () => {
+    const { scene, link, freshness } = await startLearner();
+    link.quality = { bytesPerSecond: 4_000 };
+    scene.leader.put('key', Buffer.alloc(120_000));
+    await scene.run(20_000, { isIdle: true });
+    expect(freshness.staleMs).toBeGreaterThanOrEqual(20_000);
+    await scene.run(15_000, { isIdle: true });
+    expect(freshness.staleMs).toBe(0);
+  });
+
+  it('reports its age before the first write that it would miss', async () => {
+    const { scene, link, freshness } = await startLearner();
+    for (let latencyMs = 500; latencyMs <= 20_000; latencyMs += 500) {
+      link.quality = { latencyMs };
+      await scene.run(500, { isIdle: true });
+    }
+    await scene.run(20_000, { isIdle: true });
+    expect(freshness.staleMs).toBeGreaterThanOrEqual(20_000);
+  });
+
+  it("reports no age while its own disk and the voter's are slow", async () => {
+    const { scene } = await startLearner();
+    const stale = watchStaleness(scene);
+    for (const member of scene.cluster.running) member.stuckAt = (synced) => synced;
+    for (let writes = 0; writes < 10; writes++) {
+      await scene.run(4_000);
+      for (const member of scene.cluster.running) await member.finishWrite();
+    }
+    expect(stale).toEqual(new Set());
+  });
+});
+
 it('a value whose transfer takes many election timeouts causes no election', async () => {
   const { scene, cluster, leader, a } = await start();
   const { term } = leader.running.status();

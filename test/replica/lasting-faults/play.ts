@@ -130,13 +130,13 @@ function ageProblems(scene: Scene, member: TestMember, cuts: readonly (readonly 
   const limitMs = Math.max(5_000, 2 * scene.electionMs) + (member.isStuck ? 10 * scene.electionMs : 0);
   // A member that applies nothing learns within 2 s that it lacks something. One that makes progress gets twice the time.
   if (ageMs <= (slowLinks.length > 0 ? 2 * limitMs + tickMs : limitMs + 2_000) + member.timerMs) return [];
-  // If all news arrives late, a member cannot tell its own lag from that of the whole cluster.
+  // If all news arrives late, only the leader's late replies show it, which takes longer.
   const informs = (peer: TestMember) =>
     scene.trueAgeMs(peer) < 1_000 &&
     !slowLinks.some(({ from }) => from === peer) &&
     !cuts.some(([from, to]) => from === peer && to === member);
   const canKnow = slowLinks.length === 0 || scene.cluster.running.some(informs);
-  return canKnow ? [`${member.name} claims to be fresh`] : [];
+  return canKnow || ageMs > 4 * limitMs ? [`${member.name} claims to be fresh`] : [];
 }
 
 function hasClique<T>(candidates: readonly T[], size: number, areConnected: (a: T, b: T) => boolean): boolean {
