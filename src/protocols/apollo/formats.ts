@@ -31,9 +31,10 @@ export function releaseKeyOf(sources: Sources): string {
   return `${sources.map(({ version }) => `v${version}`).join('-')}-${hash('sha256', content).slice(0, 32)}`;
 }
 
-export function mediaTypeOf(format: Format, [source]: Sources): string {
+export function mediaTypeOf(format: Format, sources: Sources | undefined): string {
   if (format === 'json') return 'application/json';
-  return (format === 'raw' && !isProperties(source) && contentTypeOfExtension(source.key)) || 'text/plain';
+  const source = sources?.[0];
+  return (format === 'raw' && source && !isProperties(source) && contentTypeOfExtension(source.key)) || 'text/plain';
 }
 
 export class Contents {
@@ -51,8 +52,13 @@ export class Contents {
   /**
    * Passes the body to `done`, or fails the call with INVALID_FIELD, MASTER_KEY_MISSING or SECRET_DAMAGED. Check the
    * caller's permissions first.
+   * @param sources undefined for an empty namespace
    */
-  serve(call: HttpCall, format: Format, sources: Sources, done: (body: Buffer) => void): void {
+  serve(call: HttpCall, format: Format, sources: Sources | undefined, done: (body: Buffer) => void): void {
+    if (!sources) {
+      done(Buffer.from(format === 'json' ? '{}' : ''));
+      return;
+    }
     const name = `${format} ${releaseKeyOf(sources)}`;
     const steps = () => this.body(name, format, sources);
     this.jobs.serve(call, { name, queue: sources[0].namespace, steps }, done);

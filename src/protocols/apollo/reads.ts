@@ -43,12 +43,12 @@ export function onServices(call: HttpCall): void {
 export function onConfig(request: ApolloRequest, context: Context): void {
   const { call, app } = request;
   read(request, context, (sources) => {
-    const releaseKey = releaseKeyOf(sources);
+    const releaseKey = sources ? releaseKeyOf(sources) : 'deleted';
     if (releaseKey === call.query.get('releaseKey')) {
       call.reply({ status: 304, headers: {} });
       return;
     }
-    const [owner, folder, file] = sources[0].key.split('/');
+    const [owner, folder, file] = sources?.[0].key.split('/') ?? [];
     const ownCluster = file === undefined ? 'default' : folder;
     const cluster = owner === app ? ownCluster : request.cluster;
     const head = JSON.stringify({ appId: request.givenApp, cluster, namespaceName: call.values.name, releaseKey });
@@ -61,16 +61,22 @@ export function onConfig(request: ApolloRequest, context: Context): void {
 }
 
 export function onConfigFile(format: Format, request: ApolloRequest, context: Context): void {
-  read(request, context, (sources) =>
-    context.contents.serve(request.call, format, sources, (body) => {
-      request.accessKey.check();
-      request.call.reply({ status: 200, headers: headersOf(mediaTypeOf(format, sources)), body });
-    }),
-  );
+  read(request, context, (sources) => {
+    // An empty file is not valid in every format.
+    if (!sources && format === 'raw') replyNotFound(request);
+    else
+      context.contents.serve(request.call, format, sources, (body) => {
+        request.accessKey.check();
+        request.call.reply({ status: 200, headers: headersOf(mediaTypeOf(format, sources)), body });
+      });
+  });
 }
 
-/** The read is linearizable, so the response is never older than a notification from another member. */
-function read(request: ApolloRequest, context: Context, found: (sources: Sources) => void): void {
+/**
+ * The read is linearizable, so the response is never older than a notification from another member.
+ * @param found gets undefined for a deleted namespace, which is served as empty: clients keep their values after a 404
+ */
+function read(request: ApolloRequest, context: Context, found: (sources: Sources | undefined) => void): void {
   const { directory, labels } = context;
   const { call, namespace, app } = request;
   const { name = '' } = call.values;
@@ -82,19 +88,30 @@ function read(request: ApolloRequest, context: Context, found: (sources: Sources
     if (storedAppId(machine, namespace, request.givenApp) !== app)
       throw new QuorateError('CHANGE_IN_PROGRESS', `app ${app} was just created or renamed; try again`);
     labels.onRead(request.clientId, label);
-    const [first, ...rest] = directory
-      .chains(request, name)
-      .flatMap((chain) => firstServed(machine, namespace, consumer, chain) ?? []);
+    const chains = directory.chains(request, name);
+    const [first, ...rest] = chains.flatMap((chain) => firstServed(machine, namespace, consumer, chain) ?? []);
     recordRead(request, context, name, consumer);
     if (!first) {
-      const body = `app ${app} has no Apollo namespace ${shown(name)} in ${namespace}, and no public one has that name\n`;
-      call.reply({ status: 404, headers: headersOf('text/plain'), body });
+      const isReadable = (key: string) => call.permissions.allows(need.document('read', namespace, key));
+      if (chains.flat().some((key) => wasWithdrawn(machine, namespace, key) && isReadable(key))) found(undefined);
+      else replyNotFound(request);
       return;
     }
     const sources: Sources = [first, ...rest];
     call.require(...sources.map((each) => need.document(isSecret(each) ? 'secrets' : 'read', namespace, each.key)));
     found(sources);
   });
+}
+
+function replyNotFound({ call, app, namespace }: ApolloRequest): void {
+  const body = `app ${app} has no Apollo namespace ${shown(call.values.name ?? '')} in ${namespace}, and no public one has that name\n`;
+  call.reply({ status: 404, headers: headersOf('text/plain'), body });
+}
+
+/** For a document that is not served: true if it was deleted, or if the release that created it was aborted. */
+function wasWithdrawn({ documents, releases }: StateMachine, namespace: string, key: string): boolean {
+  if (documents.stableVersion(namespace, key) > 0) return true;
+  return documents.lastVersion(namespace, key) > 0 && !releases.openReleaseOf(namespace, key);
 }
 
 /** Records the releases that the read delivers, and lists the client if its polls cannot. */

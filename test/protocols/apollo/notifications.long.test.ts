@@ -18,7 +18,7 @@ it('notifies of every change to what a client reads, also between two polls and 
   };
   const [own, inCluster] = ['prod/shop/T.db.properties', 'prod/shop/eu/T.db.properties'];
   const created = await after(() => config.release(own, 'a=1', everyone), { a: '1' });
-  await after(() => config.releases.abort(created), 404);
+  await after(() => config.releases.abort(created), {});
   await after(() => config.put(own, 'a=2'), { a: '2' });
   await after(() => config.put('prod/infra/T.db.properties', 'b=1'), { a: '2', b: '1' });
   await after(() => config.put(inCluster, 'a=3'), { a: '3', b: '1' });

@@ -112,6 +112,30 @@ it('serves public namespaces, with overrides by key for properties and by file o
   expect([await other.values('private'), await other.values('application')]).toEqual([404, 404]);
 });
 
+it('serves a deleted namespace as empty, because clients keep their values after a 404', async () => {
+  const { config, client } = await startMember();
+  const shop = client();
+  await config.put(application, 'a=1');
+  await config.put('prod/shop/log.yml', 'level: debug');
+  const { releaseKey } = JSON.parse((await shop.read()).text);
+  await config.delete(application);
+  await config.delete('prod/shop/log.yml');
+  const empty = JSON.parse((await shop.read('application', releaseKey)).text);
+  expect(empty).toMatchObject({ appId: 'shop', cluster: 'default', namespaceName: 'application' });
+  expect([empty.configurations, await shop.values('log.yml')]).toEqual([{}, {}]);
+  expect((await shop.read('application', empty.releaseKey)).status).toBe(304);
+  expect(await shop.get('configfiles/json/shop/default/application')).toMatchObject({ status: 200, text: '{}' });
+  expect(await shop.get('configfiles/shop/default/application')).toMatchObject({ status: 200, text: '' });
+  expect((await shop.get('configfiles/raw/shop/default/log.yml')).status).toBe(404);
+});
+
+it('leaves a client its values if its namespace was never published, as before an import', async () => {
+  const { config, client } = await startMember();
+  expect((await client().read('application', 'from-apollo')).status).toBe(404);
+  await config.release(application, 'a=1', { steps: [{ percent: 100, expressions: ['cluster=us'] }], manual: true });
+  expect((await client().read('application', 'from-apollo')).status).toBe(404);
+});
+
 it('rejects invalid requests', async () => {
   const { client } = await startMember();
   const many = JSON.stringify(Array.from({ length: 201 }, () => ({ namespaceName: 'a' })));
