@@ -9,8 +9,8 @@ export const xdsClients = ['go', 'java', 'python', 'node'] as const;
 export type XdsClient = (typeof xdsClients)[number];
 
 export interface BootstrapOptions {
-  /** The gRPC targets of the xDS servers, in order of preference. */
-  readonly uris: readonly string[];
+  /** The gRPC target of the xDS servers. */
+  readonly uri: string;
   readonly id: string;
   readonly zone: string | undefined;
   readonly token: string | undefined;
@@ -18,7 +18,7 @@ export interface BootstrapOptions {
   readonly tlsFiles?: Readonly<Record<string, string>> | undefined;
 }
 
-export function bootstrapOf({ uris, id, zone, token, tlsFiles }: BootstrapOptions): object {
+export function bootstrapOf({ uri, id, zone, token, tlsFiles }: BootstrapOptions): object {
   const config = tlsFiles && {
     ca_certificate_file: tlsFiles[tlsVariables.ca],
     certificate_file: tlsFiles[tlsVariables.cert],
@@ -26,7 +26,7 @@ export function bootstrapOf({ uris, id, zone, token, tlsFiles }: BootstrapOption
   };
   const credentials = config ? { type: 'tls', config } : { type: 'insecure' };
   return {
-    xds_servers: uris.map((uri) => ({ server_uri: uri, channel_creds: [credentials], server_features: ['xds_v3'] })),
+    xds_servers: [{ server_uri: uri, channel_creds: [credentials], server_features: ['xds_v3'] }],
     // The Node client requires an ID and a locality.
     node: { id, locality: { zone: zone ?? '' }, metadata: token === undefined ? undefined : { token } },
   };

@@ -59,7 +59,7 @@ export class XdsRelay {
     // The file may contain a token, and only this user can enter the directory.
     this.directory = await mkdtemp(path.join(tmpdir(), 'quorate-xds-'));
     const file = path.join(this.directory, 'bootstrap.json');
-    const bootstrap = bootstrapOf({ ...node, uris: [uriOf(`127.0.0.1:${bound.port}`)], token });
+    const bootstrap = bootstrapOf({ ...node, uri: uriOf(`127.0.0.1:${bound.port}`), token });
     await writeFile(file, JSON.stringify(bootstrap), { mode: 0o600 });
     return { GRPC_XDS_BOOTSTRAP: file, GRPC_XDS_BOOTSTRAP_CONFIG: undefined };
   }

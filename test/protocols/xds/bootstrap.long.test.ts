@@ -29,12 +29,23 @@ async function bootstrap(...options: string[]) {
   return { uris, credentials: servers[0].channel_creds, node, errors };
 }
 
-it('lists all members, and warns that clients do not fail over', async () => {
-  const { uris, credentials, node, errors } = await bootstrap('--id', 'shop', '--zone', 'a');
-  expect(uris.sort()).toEqual(cluster.members.map(({ xds }) => `dns:///${xds}`).sort());
+// A TLS client could not verify a certificate against a list of addresses.
+it.each(['--zone a', '--client go --plaintext', '--client python'])(
+  'writes no file that would not fail over, unless it is for one named member (%s)',
+  async (line) => {
+    const options = line.split(' ');
+    const { code, output, errors } = await quorate(cluster, 'xds', 'bootstrap', ...options);
+    expect([code, output, errors]).toEqual([4, '', expect.stringContaining('would not fail over')]);
+    const [, server = ''] = /pass --server (\S+)$/m.exec(errors) ?? [];
+    expect(cluster.members.map(({ xds }) => xds)).toContain(server);
+    expect((await bootstrap(...options, '--server', server)).uris).toEqual([`dns:///${server}`]);
+  },
+);
+
+it("names the CA and the client's ID and zone", async () => {
+  const { credentials, node } = await bootstrap('--server', 'q.example:7501', '--id', 'shop', '--zone', 'a');
   expect(credentials).toEqual([{ type: 'tls', config: { ca_certificate_file: file('certs/ca.crt') } }]);
   expect(node).toEqual({ id: 'shop', locality: { zone: 'a' } });
-  expect(errors).toContain('does not fail over');
 });
 
 it('gives one target to clients that can fail over within it', async () => {
@@ -46,12 +57,6 @@ it('gives one target to clients that can fail over within it', async () => {
     credentials: [{ type: 'insecure' }],
     errors: expect.stringContaining('tls.xds.plain'),
   });
-});
-
-it('does not give a list of addresses to a TLS client, which could not verify a certificate against it', async () => {
-  const { uris, errors } = await bootstrap('--client', 'python');
-  expect(uris.sort()).toEqual(cluster.members.map(({ xds }) => `dns:///${xds}`).sort());
-  expect(errors).toContain('does not fail over');
 });
 
 it('includes the token only on request', async () => {
@@ -76,6 +81,13 @@ it('uses xds.advertise, and explains a cluster without xDS', async () => {
     { code: 0, output: expect.stringContaining('dns:///q.example:7501') },
     { code: 1, errors: expect.stringContaining('no member serves xDS') },
   ]);
+});
+
+it('needs no name for a cluster of one member', async () => {
+  const other = await TestCluster.start({ members: 1, xds: true });
+  onTestFinished(() => other.stop());
+  const output = expect.stringContaining(`dns:///${other.member('n1').xds}`);
+  expect(await quorate(other, 'xds', 'bootstrap')).toMatchObject({ code: 0, output, errors: '' });
 });
 
 it('does not conclude that xDS is off while a member is down', async () => {

@@ -41,8 +41,7 @@ Save the output and set GRPC_XDS_BOOTSTRAP to its path. The client needs the "se
 
 For failover, give all members the same xDS port and one DNS name, and pass it as --server. Without such a name,
 Python, C++ and Node clients can still fail over between IP addresses if you specify --client, but not with TLS.
-Other clients then keep their last list of instances while their member is down. "quorate run --xds" needs none
-of this. See docs/guides/xds.md.
+For other clients, the command then exits with 4. "quorate run --xds" needs none of this. See docs/guides/xds.md.
 
 Examples:
   quorate xds bootstrap --server quorate.example.com:7501 --zone eu-1 > bootstrap.json
@@ -54,7 +53,7 @@ Examples:
       const token = tokenToInclude(settings, options, warn);
       const tls = usesTls(settings, options, warn);
       const bootstrap = bootstrapOf({
-        uris: await serverUris({ ...settings, timeoutMs: statusTimeoutOf(command) }, options, tls, warn),
+        uri: await serverUri({ ...settings, timeoutMs: statusTimeoutOf(command) }, options, tls, warn),
         id: options.id || hostname(),
         zone: options.zone,
         token,
@@ -64,25 +63,28 @@ Examples:
     });
 }
 
-async function serverUris(
+async function serverUri(
   settings: CallSettings,
   { server, client }: Options,
   tls: boolean,
   warn: Warn,
-): Promise<string[]> {
-  if (server) return [uriOf(formatAddress(server))];
+): Promise<string> {
+  if (server) return uriOf(formatAddress(server));
   const { addresses, advertised, unreachable } = await findXdsServers(settings, settings.timeoutMs);
-  if (advertised) return [uriOf(advertised)];
-  if (unreachable.length > 0) warn(`the file omits ${unreachable.join(', ')}, which did not respond`);
-  if (addresses.length === 1) return addresses.map(uriOf);
+  if (advertised) return uriOf(advertised);
+  const [first = ''] = addresses;
+  if (addresses.length === 1 && unreachable.length === 0) return uriOf(first);
   // A client verifies the certificate against its target's name, and no certificate matches a list of addresses.
   const shared = tls ? undefined : sharedUriOf(addresses, client);
-  if (shared) return [shared];
-  const orClient = client === undefined && !tls ? ', specify --client python or --client node' : '';
-  warn(
-    `a client with this file does not fail over when its member stops, and keeps its last list of instances: pass one DNS name for all members as --server${orClient}, or use "quorate run --xds"`,
-  );
-  return addresses.map(uriOf);
+  if (!shared) {
+    const orClient = client === undefined && !tls ? ', specify --client python or --client node' : '';
+    throw new CommandError(
+      `a client with this file would not fail over when its member stops, and would keep its last list of instances: pass one DNS name for all members as --server${orClient}, or use "quorate run --xds". To depend on one member, pass --server ${first}`,
+      CommandExit.PRECONDITION,
+    );
+  }
+  if (unreachable.length > 0) warn(`the file omits ${unreachable.join(', ')}, which did not respond`);
+  return shared;
 }
 
 function tokenToInclude(settings: CallSettings, { withToken }: Options, warn: Warn): string | undefined {

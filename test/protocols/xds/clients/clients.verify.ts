@@ -259,11 +259,8 @@ function scenario(language: Language, secure: boolean): void {
 
   const failsOverInList = has('address list') && !(secure && has('tls'));
   if (!failsOverInList)
-    test("a client connects with the members' addresses", async () => {
-      const own = await site.driver(language, 'address list');
-      onTestFinished(() => own.stop());
-      await web.add('only');
-      await reaches(['only'], web, own);
+    test("no file is written with the members' addresses, between which the client would not move", async () => {
+      await expect(site.bootstrap(language, 'listed', 'address list')).rejects.toThrow('would not fail over');
     });
 
   const routes: Route[] = failsOverInList ? ['name', 'address list', 'relay'] : ['name', 'relay'];
