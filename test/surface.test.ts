@@ -29,10 +29,10 @@ it('adds a command, flag, setting or route only by decision', () => {
   };
   expect(counts, 'if the addition is needed, update the count in test/surface.test.ts').toEqual({
     topLevelCommands: 46,
-    commands: 167,
+    commands: 168,
     globalFlags: 12,
-    flags: 755,
-    settings: 94,
+    flags: 756,
+    settings: 95,
     routes: 125,
   });
 });

@@ -1,10 +1,11 @@
 /** The commands that create certificates and join files. */
 
-import { mkdtemp, readFile, rm, stat } from 'node:fs/promises';
+import { mkdtemp, readFile, rm, stat, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
 import { readJoinFile } from '../../src/member/settings/join-file.js';
+import { PasswordHasher } from '../../src/server/auth/password-hasher.js';
 import { runCli } from './run-cli.js';
 
 let directory: string;
@@ -52,6 +53,42 @@ test('a CA is created once and rotated in two steps', async () => {
   expect((await quorate('certs', 'rotate-ca')).output).toContain('now contains both CAs');
   expect((await quorate('certs', 'rotate-ca')).code).toBe(4);
   expect((await quorate('certs', 'rotate-ca', '--finish')).output).toContain('now contains only the new CA');
+});
+
+const read = (name: string) => readFile(path.join(directory, 'certs', name), 'utf8').then((text) => text.trim());
+const hashMatches = async () => new PasswordHasher().verify(await read('root.password'), await read('root.hash'));
+
+test("only the hash of root's password is in the first join file, and a rotation keeps both", async () => {
+  expect((await quorate('certs', 'ca')).output).toContain('root.password');
+  const [password, hash] = [await read('root.password'), await read('root.hash')];
+  expect(await hashMatches()).toBe(true);
+  expect((await stat(path.join(directory, 'certs', 'root.password'))).mode & 0o777).toBe(0o600);
+  await invite('n1');
+  await invite('n2');
+  expect([joinFile('n1').rootHash, joinFile('n2').rootHash]).toEqual([hash, undefined]);
+  expect(await readFile(path.join(directory, 'n1.join'), 'utf8')).not.toContain(password);
+  await quorate('certs', 'rotate-ca');
+  await quorate('certs', 'rotate-ca', '--finish');
+  expect([await read('root.password'), await read('root.hash')]).toEqual([password, hash]);
+
+  // The directory of an earlier release has neither file.
+  for (const name of ['root.password', 'root.hash']) await rm(path.join(directory, 'certs', name));
+  expect((await invite('n1', '--bootstrap')).code).toBe(0);
+  expect(joinFile('n1').rootHash).toBeUndefined();
+});
+
+test('certs password needs no CA, and never replaces a password', async () => {
+  expect((await quorate('certs', 'password')).code).toBe(0);
+  expect(await hashMatches()).toBe(true);
+  const file = path.join(directory, 'certs', 'root.password');
+  await writeFile(file, 'my own\r\n');
+  await quorate('certs', 'password');
+  await quorate('certs', 'ca');
+  expect([await read('root.password'), await hashMatches()]).toEqual(['my own', true]);
+  for (const unusable of ['', 'x'.repeat(2_000)]) {
+    await writeFile(file, unusable);
+    expect(await quorate('certs', 'password')).toMatchObject({ code: 1, errors: expect.stringContaining(file) });
+  }
 });
 
 test('certs show lists certificates and their problems', async () => {

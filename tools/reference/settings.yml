@@ -33,8 +33,13 @@ members:
 # to your home directory if it starts with ~/. Environment variables such as $HOME are not expanded. Default: data
 data: data
 
-# Allow non-loopback addresses without TLS. Set this only on a trusted network. Default: false
+# Allow non-loopback addresses without TLS. Set this only on a trusted network. Implies `auth: off`. Default: false
 insecure: false
+
+# With auto, a new cluster that listens beyond loopback starts with authentication enabled, unless tls.clients is
+# required. Its members then need root.hash from `quorate certs`, in the directory of tls.ca. With off, it starts open.
+# Neither value changes TLS, or an existing cluster. Default: auto
+auth: auto
 
 # TLS for clients and peers (docs/operations/security.md). `tls: {}` enables it with the files that `quorate certs`
 # creates. Paths are relative to this file, and {member} stands for the member's name. Default: no TLS

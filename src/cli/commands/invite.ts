@@ -73,7 +73,10 @@ Examples:
         client,
         peer: formatAddress({ host: address, port: options.peerPort }),
         members: members.map((member) => member.replace(/^https:\/\//, '')),
-        ...(members.length === 0 && { foundsUntil: new Date(Date.now() + bootstrapWindowMs).toISOString() }),
+        ...(members.length === 0 && {
+          foundsUntil: new Date(Date.now() + bootstrapWindowMs).toISOString(),
+          rootHash: folder.rootHash,
+        }),
         ...(options.stayLearner && { stayLearner: true }),
         ...{ cert, key, ca: folder.trusted },
       };

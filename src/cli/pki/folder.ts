@@ -1,13 +1,18 @@
 /**
- * The directory of a cluster's CA: its key, the trust bundle and the list of invited members. Running members do not
- * need it.
+ * The directory of a cluster's CA: its key, the trust bundle, root's first password and the list of invited members.
+ * Running members do not need it.
  */
 
+import { randomBytes } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
 import path from 'node:path';
+import { limits } from '../../base/limits.js';
 import { makeDirectorySync } from '../../base/system/make-directory.js';
 import { replaceFile } from '../../base/system/replace-file.js';
+import { readSecretFile } from '../../client/auth/secret-file.js';
+import { rootHashFile } from '../../member/settings/starts-closed.js';
 import { certificateBlocks } from '../../net/tls/credentials.js';
+import { PasswordHasher } from '../../server/auth/password-hasher.js';
 import { certifyClient, certifyMember, clusterOf, crossSign, type KeyPair, makeAuthority } from './authority.js';
 
 /** A member for which a join file was created. */
@@ -29,6 +34,7 @@ const trustedFile = 'ca.crt';
  */
 const authorityFile = 'ca.key';
 const invitedFile = 'invited.json';
+const passwordFile = 'root.password';
 
 export class CertificateFolder {
   constructor(readonly directory: string) {}
@@ -72,8 +78,31 @@ export class CertificateFolder {
     return Array.isArray(list) ? list.filter(isInvited) : [];
   }
 
-  async createAuthority(cluster: string): Promise<void> {
+  /** The files with root's first password and with its hash. Only the hash is for members. */
+  get rootFiles(): { readonly password: string; readonly hash: string } {
+    return { password: this.file(passwordFile), hash: this.file(rootHashFile) };
+  }
+
+  get rootHash(): string | undefined {
+    return existsSync(this.rootFiles.hash) ? this.read(rootHashFile).trim() : undefined;
+  }
+
+  /**
+   * Writes the hash of root's password, and a random password unless there is one: a cluster may be using that.
+   * @throws Error if the existing password is unusable
+   */
+  async createRootPassword(): Promise<void> {
+    const file = this.rootFiles.password;
     makeDirectorySync(this.directory, 0o700);
+    if (!existsSync(file)) await this.write(passwordFile, `${randomBytes(18).toString('hex')}\n`);
+    const { secret } = readSecretFile(file);
+    if (secret.length > limits.passwordLength)
+      throw new Error(`the password in ${file} must have at most ${limits.passwordLength} characters`);
+    await this.write(rootHashFile, `${await new PasswordHasher().hash(secret)}\n`);
+  }
+
+  async createAuthority(cluster: string): Promise<void> {
+    await this.createRootPassword();
     const { cert, key } = await makeAuthority(cluster);
     await this.write(trustedFile, cert);
     await this.write(authorityFile, cert + key);

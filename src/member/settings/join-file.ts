@@ -21,6 +21,8 @@ const schema = z.object({
   members: z.array(text),
   /** Deadline for bootstrapping, so that a member that later loses its data does not bootstrap a second cluster. */
   foundsUntil: z.iso.datetime().optional(),
+  /** The hash of root's password, in the file that bootstraps the cluster. */
+  rootHash: text.optional(),
   /** If true, the member is not promoted to voter. */
   stayLearner: z.boolean().optional(),
   cert: text,

@@ -444,6 +444,7 @@ export const settingsSchema = section({
   insecure: z
     .boolean({ error: (issue) => (issue.input === undefined ? undefined : 'must be true or false') })
     .default(false),
+  auth: falseAsOff(choice(['auto', 'off'])).default('auto'),
   tls: tls.optional(),
   quota: sizeOrAuto('1MiB', '4096GiB').default('auto'),
   disk: disk.prefault({}),

@@ -62,6 +62,8 @@ export interface Settings {
   readonly listenHost?: string;
   /** Allows non-loopback addresses without TLS. */
   readonly insecure: boolean;
+  /** Decides only how a new cluster starts: see starts-closed.ts. */
+  readonly auth: SettingsFile['auth'];
   /** Undefined if TLS is disabled. */
   readonly tls: (TlsSettings & { readonly caFile?: string }) | undefined;
   /** The memory quota for data (core/machine/footprint.ts). If undefined, it is derived from the V8 heap limit. */
@@ -326,6 +328,7 @@ function resolved(settings: SettingsFile, file: string, { path: data, note }: Us
       dataDirectory: path.join(data, name),
     })),
     insecure: settings.insecure,
+    auth: settings.auth,
     tls: settings.tls && resolvedTls(settings.tls, settings.insecure, path.dirname(file)),
     quotaBytes: unlessAuto(settings.quota),
     disk: { reserveBytes: unlessAuto(settings.disk.reserve), warningBytes: unlessAuto(settings.disk.warning) },

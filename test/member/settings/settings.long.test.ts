@@ -288,7 +288,7 @@ describe('errors name the file, line, column and field', () => {
     ['one host without a list', `${minimal}http: { hosts: q }\n`, /http\.hosts must be a list of host names/],
     ['a bad size', `${minimal}retention: { log: 64 MB }\n`, /^c\.yml:6:19: retention\.log must be a size/],
     ['a size out of bounds', `${minimal}retention: { log: 1KiB }\n`, /retention\.log must be between 1MiB and 64GiB/],
-    ['an unknown section', `${minimal}auth: {}\n`, /^c\.yml:6:1: auth is not a known field/],
+    ['an unknown section', `${minimal}acl: {}\n`, /^c\.yml:6:1: acl is not a known field/],
     [
       'an unknown field of a member',
       minimal.replace('name: n2', 'role: x, name: n2'),

@@ -4,6 +4,7 @@ import { formatOf, localCommand, printResult, settingsFileOf } from '../../../te
 import { CommandError, CommandExit } from '../../../terminal/exit-codes.js';
 import type { Terminal } from '../../../terminal/terminal.js';
 import { type FolderOptions, nodeName, openFolder, withFolder } from './folder.js';
+import { rootFilesText } from './password.js';
 
 export function authorityCommand(terminal: Terminal): Command {
   return withFolder(
@@ -14,7 +15,7 @@ export function authorityCommand(terminal: Terminal): Command {
       'after',
       `
 Keep the directory readable only by operators: anyone with ca.key can issue member certificates. Running members
-do not need that key.
+do not need that key. The command also creates root's password, as "quorate certs password" does.
 
 Examples:
   quorate certs ca
@@ -30,10 +31,11 @@ Examples:
       const cluster = options.cluster ?? clusterNameIn(settingsFileOf(command)) ?? 'quorate';
       await folder.createAuthority(cluster);
       const [key, cert] = [folder.file('ca.key'), folder.file('ca.crt')];
-      printResult(terminal, formatOf(command), { cluster, cert, key }, () =>
+      printResult(terminal, formatOf(command), { cluster, cert, key, ...folder.rootFiles }, () =>
         [
           `${cert}  CA certificate of ${cluster}; clients use it to verify members`,
           `${key}  CA private key; keep it secret`,
+          ...rootFilesText(folder),
           'next: run "quorate invite NAME ADDRESS" for each host, or "quorate certs member NAME ADDRESS" for each member in a cluster.yml',
         ].join('\n'),
       );

@@ -8,6 +8,7 @@ export function certificateCommands(): Command {
     ca: async () => (await import('./authority.js')).authorityCommand,
     member: async () => (await import('./certify.js')).memberCertificateCommand,
     client: async () => (await import('./certify.js')).clientCommand,
+    password: async () => (await import('./password.js')).passwordCommand,
     show: async () => (await import('./show.js')).showCommand,
     'rotate-ca': async () => (await import('./rotate.js')).rotateCommand,
   });
