@@ -275,6 +275,10 @@ export class MemberReplica implements Replica {
     return this.isEmpty || this.components.reads.isCatchingUp;
   }
 
+  get bootstrapWait(): string | undefined {
+    return this.options.transport.bootstrapWait?.();
+  }
+
   get isCurrent(): boolean {
     return this.components.isCurrent();
   }

@@ -204,6 +204,8 @@ export interface Replica {
   readonly znodeListeners: Set<ZnodeListener>;
   /** True until this member has applied an entry. It cannot tell a new cluster from one whose data it has lost. */
   readonly isEmpty?: boolean;
+  /** While an empty member waits for peers that may have data, a message that names them and the ways forward. */
+  readonly bootstrapWait?: string | undefined;
   /** True while this member is empty, is recovering from data loss, or has stepped aside. */
   readonly lacksData: boolean;
   /** True while reads, writes and background work wait for the minimum feature level (level-gate.ts). */

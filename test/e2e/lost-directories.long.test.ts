@@ -1,5 +1,5 @@
 /** Members whose directories are lost must not take the place of the cluster that has the data. */
-import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { ExitCode } from '../../src/base/errors.js';
@@ -24,12 +24,50 @@ async function loseTwo(cluster: TestCluster): Promise<void> {
   for (const name of ['n1', 'n2']) await cluster.removeData(name);
 }
 
+function untilAwaited(cluster: TestCluster, name: string, awaited: string): Promise<unknown> {
+  const advice = new RegExp(`waiting for ${awaited}, .*Start ${awaited}.*restore a backup.*list fewer members`);
+  return until(`/readyz of ${name} names ${awaited}`, async () => {
+    const response = await fetch(`http://${cluster.member(name).client}/readyz`).catch(() => undefined);
+    return advice.test((await response?.text()) ?? '') && response?.status === 503;
+  });
+}
+
+it('two empty members go on without the third after a restore, or with a shorter list', async () => {
+  const cluster = await clusterWithData();
+  const survivors = ['n1', 'n2'];
+  const start = () => {
+    for (const name of survivors) cluster.boot(name);
+  };
+  const stop = () => Promise.all(survivors.map((name) => cluster.signal(name, 'SIGTERM')));
+  const old = () => cluster.client(...survivors).config.get('prod/old', patiently);
+  expect(await quorate(cluster, 'backup', 'save', 'backup')).toMatchObject({ code: 0 });
+  await loseTwo(cluster);
+  start();
+  for (const name of survivors) await untilAwaited(cluster, name, 'n3');
+  await stop();
+  const directories = survivors.map((name) => cluster.dataDirectory(name));
+  for (const directory of directories) renameSync(directory, `${directory}.waited`);
+
+  for (const name of survivors)
+    expect(await quorate(cluster, 'backup', 'restore', 'backup', '--name', name)).toMatchObject({ code: 0 });
+  start();
+  expect((await old())?.text()).toBe('kept');
+  await stop();
+
+  for (const name of survivors) await cluster.removeData(name);
+  for (const directory of directories) renameSync(`${directory}.waited`, directory);
+  writeFileSync(cluster.settingsPath, readFileSync(cluster.settingsPath, 'utf8').replace(/^.*"n3".*\n/m, ''));
+  start();
+  expect(await old()).toBeUndefined();
+});
+
 it('two empty members wait for the survivor, and a duplicate of that still exits with 65', async () => {
-  const cluster = await clusterWithData({ limits: { silentMemberWaitMs: 120_000 } });
+  const cluster = await clusterWithData();
   await loseTwo(cluster);
   const from = cluster.output('n1').length;
   for (const name of ['n1', 'n2']) cluster.boot(name);
-  await until('n1 waits', () => /waiting up to 120 s for (n2 and )?n3/.test(cluster.output('n1').slice(from)));
+  await until('n1 waits', () => /waiting for (n2 and )?n3, /.test(cluster.output('n1').slice(from)));
+  await untilAwaited(cluster, 'n1', 'n3');
   await expect(cluster.client('n1', 'n2').config.put('prod/new', 'x', { timeoutMs: 2_000 })).rejects.toThrow();
   cluster.boot('n3');
   const message = await fatalMessageOf(cluster, 'n1', ExitCode.DATA, from);
@@ -39,7 +77,7 @@ it('two empty members wait for the survivor, and a duplicate of that still exits
 });
 
 it('status exits with 5 if the survivor denies access to it', async () => {
-  const cluster = await clusterWithData({ limits: { silentMemberWaitMs: 100 } });
+  const cluster = await clusterWithData();
   writeFileSync(path.join(cluster.directory, 'password'), 'a long enough password', { mode: 0o600 });
   expect(await quorate(cluster, 'auth', 'enable', 'root', '--yes', '--new-password-file', 'password')).toMatchObject({
     code: 0,
@@ -51,7 +89,8 @@ it('status exits with 5 if the survivor denies access to it', async () => {
       .then(() => false, Boolean),
   );
   await loseTwo(cluster);
-  for (const name of ['n1', 'n2']) cluster.boot(name);
+  // Members of 0.11.0 bootstrap beside a silent peer.
+  for (const name of ['n1', 'n2']) cluster.boot(name, { isNew: true });
   await cluster.pinned('n1').config.put('prod/new', 'other', patiently);
   cluster.boot('n3');
   const { cluster: admin } = cluster.pinned('n1');

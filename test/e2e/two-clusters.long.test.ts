@@ -1,6 +1,7 @@
 /**
  * Mistakes that let two clusters of one name meet. Each test does what the printed advice says, word for word, or
- * what the manual says under "Two clusters have met".
+ * what the manual says under "Two clusters have met". Members that boot with `isNew` bootstrap beside a silent peer, as
+ * those of 0.11.0 do.
  */
 import { mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
@@ -16,7 +17,7 @@ const patiently = { timeoutMs: 60_000 };
 
 /** Starts a cluster of the first `listed` members, with one document. Its file is then edited to list them all. */
 async function clusterWithData(members: number, listed = members): Promise<TestCluster> {
-  const cluster = await TestCluster.prepare({ members, timers: 'quick', limits: { silentMemberWaitMs: 100 } });
+  const cluster = await TestCluster.prepare({ members, timers: 'quick' });
   onTestFinished(() => cluster.stop());
   const all = readFileSync(cluster.settingsPath, 'utf8');
   writeFileSync(cluster.settingsPath, all.replace(new RegExp(`^.*"n[^1-${listed}]".*\n`, 'gm'), ''));
@@ -127,10 +128,10 @@ async function expectHealthy(cluster: TestCluster): Promise<void> {
   await expectEqualStates(cluster);
 }
 
-it('members that were added to the file start first: both clusters keep their data, and say so', async () => {
+it('members that were added to the file have bootstrapped alone: both clusters keep their data, and say so', async () => {
   const cluster = await clusterWithData(3, 1);
   await stop(cluster, ['n1']);
-  for (const name of ['n2', 'n3']) cluster.boot(name);
+  for (const name of ['n2', 'n3']) cluster.boot(name, { isNew: true });
   await cluster.pinned('n2').config.put('prod/new', 'other', patiently);
   cluster.boot('n1');
   const both = /n1 has a cluster of n1 \(history \w+, revision \d+, .*; n2 and n3 have a cluster of n1, n2 and n3 \(/;
@@ -182,7 +183,7 @@ it('"quorate up" notices renamed members', async () => {
   expect((await up.ended()).errors).toMatch(/starting an empty cluster, .* If you renamed n1 or n2, undo that/);
 });
 
-it('two lost directories start first: the survivor keeps its data, and becomes the cluster again', async () => {
+it('two lost directories have bootstrapped alone: the survivor keeps its data, and becomes the cluster again', async () => {
   const cluster = await clusterWithData(3);
   await stop(cluster, namesOf(cluster));
   for (const name of ['n1', 'n2']) await cluster.removeData(name);
@@ -190,7 +191,7 @@ it('two lost directories start first: the survivor keeps its data, and becomes t
     code: ExitCode.DATA,
     errors: expect.stringContaining('n1 and n2 are empty'),
   });
-  for (const name of ['n1', 'n2']) cluster.boot(name);
+  for (const name of ['n1', 'n2']) cluster.boot(name, { isNew: true });
   await cluster.pinned('n1').config.put('prod/new', 'other', patiently);
   cluster.boot('n3');
   await keep(cluster, 'n1', 'n3', 'no');
@@ -201,7 +202,7 @@ it('"quorate up" names both sides, and leads to the survivor', async () => {
   const cluster = await clusterWithData(3);
   await stop(cluster, namesOf(cluster));
   for (const name of ['n1', 'n2']) await cluster.removeData(name);
-  for (const name of ['n1', 'n2']) cluster.boot(name);
+  for (const name of ['n1', 'n2']) cluster.boot(name, { isNew: true });
   await cluster.pinned('n1').config.put('prod/new', 'other', patiently);
   await stop(cluster, ['n1', 'n2']);
   const { code, errors } = await quorate(cluster, 'up');

@@ -105,6 +105,11 @@ export interface TestClusterOptions {
 }
 
 export interface BootOptions {
+  /**
+   * Skips the wait for listed members that may have data, as under `quorate/testing`. By default, a member that has
+   * never run does.
+   */
+  readonly isNew?: boolean;
   readonly clockAheadMs?: number;
   readonly flags?: readonly string[];
   readonly preload?: URL;
@@ -297,8 +302,7 @@ export class TestCluster {
       : {};
     const line = [...launcher, node ?? process.execPath, ...nodeFlags, ...imports, ...args, ...flags];
     const limit = this.openFiles === undefined ? [] : ['sh', '-c', `ulimit -n ${this.openFiles}; exec "$@"`, 'sh'];
-    // A member that has never run skips the wait for an existing cluster, as under `quorate/testing`.
-    const isNew = this.started.includes(name) ? {} : { [newClusterVariable]: '1' };
+    const isNew = (options.isNew ?? !this.started.includes(name)) ? { [newClusterVariable]: '1' } : {};
     const env = { ...isNew, ...detour, ...bounds, ...syncs, ...faults, ...clock };
     const { pid, exited } = this.processes.start(name, [...limit, ...line], { env });
     if (pid !== undefined) trackMember(name, pid, exited);

@@ -56,8 +56,6 @@ export const clusterLimits = {
    * Existing members redial at least every two seconds.
    */
   bootstrapWaitMs: 2_500,
-  /** How long an empty member waits for a listed member that does not answer, before it bootstraps without it. */
-  silentMemberWaitMs: 10_000,
   /**
    * Maximum client commands waiting to be sent to the leader: per member (`pending…`) and per connection (`queue…`).
    */

@@ -1,19 +1,22 @@
 /**
  * Decides whether a member without data may help to start a new cluster. An empty cluster that reports itself ready is
- * worse than an outage, so the member is slow to assume that a silent peer has no data.
+ * worse than an outage, so the member never assumes that a silent peer has no data.
  */
 import { namesText } from '../../base/conditions/text.js';
 import type { MemberId } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
 import type { Log } from '../../base/log.js';
+import { disasterRecoveryGuide } from '../../base/text/lost-quorum.js';
 import type { Handshake, RejectionDetails } from './handshake.js';
 import type { PeerLink } from './peer-link.js';
 import type { PeerStatus } from './transport.js';
 
 /** Members that start together reach each other sooner, and have nothing to log. */
 const noticeMs = 1_000;
+/** A wait that lasts this long probably needs a person. */
+const warningMs = 10_000;
 
-type Link = Pick<PeerLink, 'name' | 'connected' | 'wasTried' | 'refusal'>;
+type Link = Pick<PeerLink, 'name' | 'connected' | 'wasTried' | 'refusal' | 'lastStatus'>;
 
 /** A recovering member may have no log, but it has had one, or has met a member that has. */
 export function provesCluster(status: PeerStatus | undefined): boolean {
@@ -23,7 +26,9 @@ export function provesCluster(status: PeerStatus | undefined): boolean {
 export class BootstrapGate {
   private readonly callers = new Map<MemberId, Handshake>();
   private readonly timers: NodeJS.Timeout[] = [];
-  private isWaiting = false;
+  private needsAnswers = false;
+  private awaitsCallers = false;
+  private lastWarning: string | undefined;
 
   /** @param links a live view of the connections to the peers */
   constructor(
@@ -32,19 +37,18 @@ export class BootstrapGate {
     private readonly log: Log,
   ) {}
 
-  /** Gives the members of an existing cluster time to show themselves. Without peers, `onAlone` ends the wait. */
+  /** Waits until every peer has said that it is empty. Without peers, waits for callers, and then calls `onAlone`. */
   wait(onAlone: () => void): void {
-    const waitMs = this.links.size === 0 ? limits.bootstrapWaitMs : limits.silentMemberWaitMs;
-    this.isWaiting = true;
-    const onEnd = () => {
-      this.isWaiting = false;
-      if (!this.isUndecided) return;
-      if (this.links.size === 0) onAlone();
-      this.logOutcome(waitMs);
+    this.needsAnswers = true;
+    this.awaitsCallers = true;
+    const onNoCallers = () => {
+      this.awaitsCallers = false;
+      if (this.isUndecided && this.links.size === 0) onAlone();
     };
     this.timers.push(
-      setTimeout(() => this.logWait(waitMs), noticeMs),
-      setTimeout(onEnd, waitMs),
+      setTimeout(() => this.logWait(), noticeMs),
+      setTimeout(onNoCallers, limits.bootstrapWaitMs),
+      setTimeout(() => this.timers.push(setInterval(() => this.warn(), noticeMs)), warningMs),
     );
   }
 
@@ -59,7 +63,7 @@ export class BootstrapGate {
   }
 
   get isOpen(): boolean {
-    if (this.isWaiting && (this.links.size === 0 || this.silent.length > 0)) return false;
+    if ((this.awaitsCallers && this.links.size === 0) || this.awaited.length > 0) return false;
     const wereTried = [...this.links.values()].every(({ wasTried }) => wasTried);
     return wereTried && this.objections.size === 0 && this.witnesses.length === 0;
   }
@@ -77,37 +81,50 @@ export class BootstrapGate {
     return [...this.callers.values()].filter(({ from }) => !this.links.get(from)?.connected);
   }
 
-  private get silent(): string[] {
-    return [...this.links.values()].flatMap(({ name, connected, refusal }) => (connected || refusal ? [] : name));
+  /** Names the peers that this empty member waits for, if there are any. */
+  get waitMessage(): string | undefined {
+    if (!this.isUndecided) return undefined;
+    const { objections, witnesses, awaited, links } = this;
+    // Peers that do not know this member will not send it their data. The history alarm says what to do then.
+    if ([...objections.values()].some(({ cause }) => cause === 'sender' || cause === 'addressee')) return undefined;
+    const holders = [...new Set([...objections.keys(), ...witnesses.map(({ from }) => from)])];
+    if (holders.length === 0) return awaited.length > 0 ? awaitedMessage(namesText(awaited)) : undefined;
+    const names = holders.flatMap((id) => links.get(id)?.name ?? []);
+    return names.length > 0 ? `the cluster already exists: waiting to catch up from ${namesText(names)}` : undefined;
+  }
+
+  /**
+   * The peers that have not told this process that they are empty. An answer outlasts its peer, which may die during the
+   * first election. That is safe: a cluster that was bootstrapped since then shares a member with every majority, and
+   * that member has data, or has restarted and asks again. So answers must be neither stored nor passed on.
+   */
+  private get awaited(): string[] {
+    if (!this.needsAnswers) return [];
+    return [...this.links.values()].flatMap(({ name, lastStatus }) =>
+      lastStatus && !provesCluster(lastStatus) ? [] : name,
+    );
   }
 
   private get isUndecided(): boolean {
     return !provesCluster(this.ownStatus());
   }
 
-  private logWait(waitMs: number): void {
-    const { silent } = this;
-    if (!this.isUndecided || (this.links.size > 0 && silent.length === 0)) return;
-    const whom = silent.length > 0 ? `${namesText(silent)}, which may have data,` : 'members of an existing cluster';
-    this.log.info(
-      { silent },
-      `empty data directory: waiting up to ${waitMs / 1000} s for ${whom} before starting a new cluster`,
-    );
+  private logWait(): void {
+    const message =
+      this.links.size === 0 && this.isUndecided
+        ? `empty data directory: waiting up to ${limits.bootstrapWaitMs / 1000} s for members of an existing cluster before starting a new cluster`
+        : this.waitMessage;
+    if (message) this.log.info({}, message);
   }
 
-  private logOutcome(waitMs: number): void {
-    const { silent, links } = this;
-    // Peers that do not know this member will not send it their data. The history alarm says what to do then.
-    if ([...this.objections.values()].some(({ cause }) => cause === 'sender' || cause === 'addressee')) return;
-    const objecting = [...this.objections].flatMap(([id, { status }]) => (provesCluster(status) ? id : []));
-    const ids = new Set([...objecting, ...this.witnesses.map(({ from }) => from)]);
-    const awaited = [...ids].flatMap((id) => links.get(id)?.name ?? []);
-    if (awaited.length > 0)
-      this.log.warn({ awaited }, `the cluster already exists: waiting to catch up from ${namesText(awaited)}`);
-    else if (silent.length > 0 && this.isOpen)
-      this.log.warn(
-        { silent },
-        `no answer from ${namesText(silent)} for ${waitMs / 1000} s: a new cluster starts once a majority of the members is up`,
-      );
+  private warn(): void {
+    if (!this.isUndecided) this.stop();
+    const message = this.waitMessage;
+    if (message && message !== this.lastWarning) this.log.warn({}, message);
+    this.lastWarning = message;
   }
+}
+
+function awaitedMessage(names: string): string {
+  return `empty data directory: waiting for ${names}, which may have data. A new cluster starts only once every listed member has reported that it is empty. Start ${names}. If that is impossible, restore a backup (${disasterRecoveryGuide}); or, for an empty cluster, list fewer members in the settings and restart the members`;
 }

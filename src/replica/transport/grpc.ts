@@ -292,6 +292,10 @@ export class GrpcTransport implements Transport {
     return this.bootstrap.isOpen;
   }
 
+  bootstrapWait(): string | undefined {
+    return this.bootstrap.waitMessage;
+  }
+
   statusOf(peer: MemberId): PeerStatus | undefined {
     return this.links.get(peer)?.status;
   }

@@ -140,6 +140,11 @@ export class PeerLink {
     return this.connected ? this.peerStatus : undefined;
   }
 
+  /** The peer's status from the last handshake that it accepted, even if it has gone down since. */
+  get lastStatus(): PeerStatus | undefined {
+    return this.peerStatus;
+  }
+
   /** The message is dropped unless the stream is open. */
   send(message: PeerMessage): void {
     this.notices.send(message);

@@ -187,6 +187,8 @@ export interface Transport {
   onRecovering?(): void;
   /** Returns false while a peer reports a cluster that this member must not duplicate, or may still do so. */
   mayBootstrap?(): boolean;
+  /** Returns a message that names the peers that this empty member waits for, if there are any. */
+  bootstrapWait?(): string | undefined;
   /** Returns the peer's status from the handshake, or undefined if it is not connected. */
   statusOf(peer: MemberId): PeerStatus | undefined;
   /** Returns true if the peer refuses connections. Unlike onDisconnected, this covers one that was never connected. */

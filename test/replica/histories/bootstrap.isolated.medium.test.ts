@@ -41,6 +41,19 @@ async function firstLeaderFails(hosts: readonly Host[]): Promise<Host> {
   return leader;
 }
 
+/** Starts the hosts, and stops `victim` once it has told the others that it is empty, before anyone has voted. */
+async function answerAndDie(victim: Host, others: readonly Host[]): Promise<void> {
+  const hosts = [...others, victim];
+  let isElectionHeld = true;
+  await start(...hosts);
+  drop(hosts, () => isElectionHeld);
+  await world.until('it has answered', () =>
+    others.every((each) => each.process?.transport.isConnected(victim.info.id)),
+  );
+  await victim.stop('by a power failure');
+  isElectionHeld = false;
+}
+
 /** Returns three stopped members, of which only n3 still has its data. */
 async function twoLost(): Promise<[Host, Host, Host]> {
   const hosts = await three('a');
@@ -55,7 +68,7 @@ const hasLeader = (host: Host) => host.replica?.status().leader !== undefined;
 
 it.each([
   ['starts 3 s later', 30, 0],
-  ['starts 9 s later', 90, 0],
+  ['starts 30 s later', 300, 0],
   ['loads for 30 s', 0, 300],
   ['starts 8 s later, and loads for 20 s', 80, 200],
 ])('two empty members do not bootstrap beside a survivor that %s', async (_title, lateTicks, loadTicks) => {
@@ -65,19 +78,50 @@ it.each([
   await n3.start({ loadTicks });
   await world.until('the two give up', () => [n1, n2].some(hasLeader) || (n1.exit && n2.exit), 500);
   expect([n1.exit, n2.exit, n3.exit, n3.alarm]).toEqual(['unrecoverable', 'unrecoverable', undefined, undefined]);
-  expect(n1.messages.at(-1)).toMatch(loadTicks > 0 ? /waiting to catch up from n3/ : /waiting up to 10 s for n3/);
+  expect(n1.messages.at(-1)).toMatch(loadTicks > 0 ? /waiting to catch up from n3/ : /waiting for n3, /);
 });
 
-it('two of three wait 10 s for the third, and log that', async () => {
-  const [n1, n2] = await three('a');
-  await start(n1, n2);
-  await world.tick(99);
+it('two of three wait for the third, say so, and bootstrap once it starts', async () => {
+  const [n1, n2, n3] = await three('a');
+  await n1.start();
+  await world.tick(120);
+  expect(n1.messages.at(-1)).toContain('waiting for n2 and n3, ');
+  await n2.start();
+  await world.tick(200);
   expect([n1, n2].map(({ replica }) => replica?.status().term)).toEqual([0, 0]);
+  expect(n1.messages).toHaveLength(3);
+  expect(n1.messages.at(-1)).toMatch(/waiting for n3, .*Start n3.*restore a backup.*list fewer members/);
+  expect(n1.replica?.bootstrapWait).toBe(n1.messages.at(-1));
+  await n3.start();
   await world.until('there is a leader', () => hasLeader(n1), 3 * electionTicks);
-  expect(n1.messages).toEqual([
-    expect.stringContaining('waiting up to 10 s for n3'),
-    expect.stringContaining('no answer from n3'),
-  ]);
+  await world.written(n3);
+  expect(n1.replica?.bootstrapWait).toBeUndefined();
+});
+
+it('two of three bootstrap if the third dies during the first election', async () => {
+  const [n1, n2, n3] = await three('a');
+  await answerAndDie(n3, [n1, n2]);
+  await world.written(n1);
+  await n3.start();
+  await world.written(n3);
+});
+
+it('an answer does not outlast a restart', async () => {
+  const [n1, n2, n3] = await three('a');
+  await answerAndDie(n3, [n1, n2]);
+  await n2.stop();
+  await n2.start();
+  await world.tick(15 * electionTicks);
+  expect([n1, n2].filter(hasLeader)).toEqual([]);
+});
+
+it("an empty member at a listed member's address does not answer for it", async () => {
+  const [n1, n2, n3, n4] = (await world.site('a', 4, 3)) as [Host, Host, Host, Host];
+  Object.assign(n4.info, { peerAddress: n3.info.peerAddress });
+  n4.list = [n1, n2, n4];
+  await start(n1, n2, n4);
+  await world.tick(15 * electionTicks);
+  expect([n1, n2].filter(hasLeader)).toEqual([]);
 });
 
 it('three that answer do not wait, nor does a member that catches up while a peer is silent', async () => {
@@ -219,8 +263,8 @@ it.each(['before', 'after'])(
 );
 
 it('two of three bootstrap with an ID that survives a power failure right after the first write', async () => {
-  const [n1, n2] = await three('a');
-  await start(n1, n2);
+  const [n1, n2, n3] = await three('a');
+  await answerAndDie(n3, [n1, n2]);
   await world.written(n1);
   const history = historyOf(n1);
   expect([n1.replica?.machine.level, history?.pendingTerm]).toEqual([MIN_LEVEL, 0]);
@@ -239,7 +283,14 @@ it.each(['before', 'after'])(
     const hosts = await three('a');
     const first = await firstLeaderFails(hosts);
     const [second, third] = hosts.filter((host) => host !== first) as [Host, Host];
-    await start(second, ...(when === 'before' ? [first] : [third]));
+    if (when === 'before') await start(second, first);
+    else {
+      // Its directory is away while it answers, as if the other two had never stopped.
+      const { directory } = first;
+      first.directory = new Directory(first.info.name);
+      await answerAndDie(first, [second, third]);
+      first.directory = directory;
+    }
     await world.written(second);
     await start(first, third);
     await world.written(first);
@@ -257,7 +308,7 @@ it("another cluster's uncommitted entries are dropped, although their terms and 
   const hosts = await three('b');
   const host = hosts.find(({ info }) => info.name === stray.info.name) as Host;
   const others = hosts.filter((each) => each !== host) as [Host, Host];
-  await start(...others);
+  await answerAndDie(host, others);
   await world.written(others[0]);
   host.directory = stray.directory;
   await host.start();
@@ -266,17 +317,17 @@ it("another cluster's uncommitted entries are dropped, although their terms and 
 });
 
 it('a connection from before the bootstrap is closed once its two ends have different histories', async () => {
-  const [[a1, a2], [, b2, b3]] = [await three('a'), await three('b')];
+  const [[a1, a2, a3], [b1, b2, b3]] = [await three('a'), await three('b')];
   // a1 has the wrong address for n3, and both are still empty when it connects.
   a1.list = [a1, a2, b3];
   await start(a1, b3);
   await world.until('they are connected', () => a1.process?.transport.isConnected(b3.info.id));
-  await start(b2);
+  await answerAndDie(b1, [b2, b3]);
   // Otherwise a1 would follow the first cluster that has a leader.
   drop([b2, b3], ({ to }) => to === a1.info.id);
   await world.written(b2);
   expect(a1.process?.transport.isConnected(b3.info.id)).toBe(true);
-  await start(a2);
+  await answerAndDie(a3, [a2]);
   await world.written(a1);
   await world.until('both ends report the other cluster', () => a1.alarm && b3.alarm);
   expect(a1.process?.transport.isConnected(b3.info.id)).toBe(false);

@@ -3,30 +3,17 @@
  * and at which members stop.
  */
 import { expect, it, onTestFinished } from 'vitest';
-import { limits } from '../../../src/base/limits.js';
 import { seededRandom } from '../../../src/base/random.js';
-import { overrideLimit } from '../../support/override-limit.js';
 import { chosenSeeds, noteSeed, seedRange } from '../../support/seeds.js';
 import { freezeTime } from '../../support/virtual-time.js';
 import { Directory, electionTicks, type Host, World } from './world.js';
 
 const seeds = chosenSeeds(seedRange(1, 16));
 
-/** A member redials within this time, so it has found a peer that has been up for as long. */
-const redialMs = 1_200;
-
-/** A leader with an empty log, and the listed members that it had no answer from. */
-interface Bootstrap {
-  readonly label: string;
-  readonly startedAt: number;
-  readonly historyId: number;
-  readonly absent: readonly Host[];
-}
-
 class Operator {
   readonly steps: string[] = [];
   private readonly directories = new Set<Directory>();
-  private readonly bootstraps = new Map<number, Bootstrap>();
+  private readonly histories = new Set<number>();
 
   constructor(
     private readonly world: World,
@@ -163,7 +150,7 @@ class Operator {
       const { directory, replica, exit, label } = host;
       const [before, { historyId }] = [directory.keys, directory];
       host.observe();
-      this.noteBootstrap(host);
+      this.checkBootstrap(host);
       directories.add(directory);
       if (historyId === undefined && directory.historyId !== undefined) await this.retireTwins(host);
       if (exit && !directory.isOldCopy && directory.keys.length > 0 && exit !== 'unrecoverable')
@@ -176,22 +163,16 @@ class Operator {
           throw new Error(`${label} has mixed two histories: ${directory.keys} against ${keys}`);
       }
     }
-    for (const bootstrap of this.bootstraps.values()) this.checkBootstrap(bootstrap);
   }
 
-  private noteBootstrap({ replica, label, startedAt, list }: Host): void {
+  /** A first leader must have run at a time when each listed member ran without data. */
+  private checkBootstrap({ replica, label, startedAt, list }: Host): void {
     const historyId = replica?.peerStatus.history?.id;
-    if (replica?.status().role !== 'leader' || !historyId || this.bootstraps.has(historyId)) return;
-    const absent = list.filter((host) => !host.replica || hasOtherData(host, historyId));
-    this.bootstraps.set(historyId, { label, startedAt, historyId, absent });
-  }
-
-  private checkBootstrap({ label, startedAt, historyId, absent }: Bootstrap): void {
-    for (const host of absent) {
-      const isInTime = host.startedAt < startedAt + limits.silentMemberWaitMs - redialMs;
-      if ((host.process || host.loading) && isInTime && hasOtherData(host, historyId))
+    if (replica?.status().role !== 'leader' || !historyId || this.histories.has(historyId)) return;
+    this.histories.add(historyId);
+    for (const host of list)
+      if (hasOtherData(host, historyId) && host.emptyUntil < startedAt)
         throw new Error(`${label} has started an empty cluster beside ${host.label}, which has data`);
-    }
   }
 
   /** A directory that has caught up in a member's place makes that member's earlier directory an outdated copy. */
@@ -224,7 +205,6 @@ function hasOtherData({ directory }: Host, historyId: number): boolean {
 it.each(seeds)('no member mixes histories, crashes or loses data, with seed %i', async (seed) => {
   noteSeed(seed);
   freezeTime();
-  overrideLimit('silentMemberWaitMs', 3_500);
   const random = seededRandom(seed);
   const world = new World(random, random() < 0.5 ? 0 : 2 ** 20);
   onTestFinished(() => world.stop());

@@ -64,6 +64,8 @@ export class Host {
   exit: Exit | undefined;
   /** When the process was launched, in virtual time. */
   startedAt = 0;
+  /** When a process was last seen running here without keys. */
+  emptyUntil = Number.NEGATIVE_INFINITY;
   /** Set while the process holds its directory's lock, and loads the data. */
   loading: { ticks: number; readonly transport: GrpcTransport; finish(): Promise<void> } | undefined;
   readonly messages: string[] = [];
@@ -209,6 +211,7 @@ export class Host {
     const { items } = replica.machine.range({ ...wholeRange, key: 'key/' as Key, end: 'key0' as Key });
     const byRevision = (a: { modRevision: Revision }, b: { modRevision: Revision }) => a.modRevision - b.modRevision;
     directory.keys = items.toSorted(byRevision).map(({ key }) => key);
+    if (directory.keys.length === 0) this.emptyUntil = performance.now();
     // The first look after a start may find fewer keys than the last one before a power failure.
     if (this.observed === replica) for (const key of before) if (!directory.keys.includes(key)) directory.held.add(key);
     this.observed = replica;

@@ -32,7 +32,8 @@ export function serveProbes(side: HttpServer, calls: Calls, isServing: () => boo
     data_corruption: () => corruptionOf(calls),
     serializable_read: () => {
       if (replica.hasSteppedAside()) return 'the member has stepped aside; see its alarms';
-      if (calls.stopping || replica.lacksData) return 'the member is empty, recovering or stopping';
+      if (calls.stopping || replica.lacksData)
+        return replica.bootstrapWait ?? 'the member is empty, recovering or stopping';
       return replica.isBelowMinLevel ? belowMinLevel : undefined;
     },
     linearizable_read: (response) => {
