@@ -46,15 +46,16 @@ export function invited(
 }
 
 async function join(
-  { name, client, peer, members, stayLearner, ...tls }: JoinFile,
+  { name, client, peer, members, stayLearner, ticket, cert, key, ca }: JoinFile,
   credentials: Credentials,
   stored: Identity | undefined,
 ) {
   const { joinCluster: askToJoin } = await import('./join.js');
   return askToJoin(
-    { ...credentials, endpoints: members, tls },
+    { ...credentials, endpoints: members, tls: { cert, key, ca } },
     { name, clientAddress: client, peerAddress: peer, stayLearner },
     stored,
+    ticket,
   );
 }
 

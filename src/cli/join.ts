@@ -30,6 +30,7 @@ const tokenHint =
 
 /**
  * @param stored the identity in the data directory, or undefined if the directory is empty
+ * @param ticket from the join file. If it is denied, the credentials in `cluster` or the environment are tried.
  * @returns undefined if the member was removed from the cluster
  * @throws FatalError if the cluster is unreachable or rejects the member
  */
@@ -37,21 +38,31 @@ export async function joinCluster(
   cluster: ConnectOptions & { readonly endpoints: readonly string[] },
   newcomer: Newcomer,
   stored: Identity | undefined,
+  ticket?: string,
 ): Promise<JoinResult | undefined> {
-  let client: QuorateClient | undefined;
+  const { endpoints, tls } = cluster;
+  const joinAs = async (options: ConnectOptions) => {
+    const client = connect({ ...options, timeoutMs: 30_000 });
+    return requestJoin(client, options, newcomer, stored).finally(() => client.close());
+  };
+  let ticketDenial: QuorateError | undefined;
   try {
-    client = connect({ ...cluster, timeoutMs: 30_000 });
-    return await requestJoin(client, cluster, newcomer, stored);
+    if (ticket === undefined) return await joinAs(cluster);
+    return await joinAs({ endpoints, tls, token: ticket }).catch((error: unknown) => {
+      if (!isDenied(error)) throw error;
+      // Members of 0.11.0 take a ticket for an unknown token, which would explain nothing.
+      if (error.reason === 'PERMISSION_DENIED') ticketDenial = error;
+      return joinAs(cluster);
+    });
   } catch (error) {
     if (error instanceof FatalError) throw error;
-    const reason = errorMessage(error);
-    throw new FatalError(
-      `cannot join the cluster at ${cluster.endpoints.join(', ')}: ${causeIn(reason)}${hintFor(error)}`,
-      ExitCode.SETTINGS,
-    );
-  } finally {
-    await client?.close();
+    const reason = (isDenied(error) && ticketDenial?.message) || causeIn(errorMessage(error)) + hintFor(error);
+    throw new FatalError(`cannot join the cluster at ${endpoints.join(', ')}: ${reason}`, ExitCode.SETTINGS);
   }
+}
+
+function isDenied(error: unknown): error is QuorateError {
+  return error instanceof QuorateError && isDenial(error.reason);
 }
 
 async function requestJoin(
@@ -103,10 +114,7 @@ export async function assertNotRunning(
   { name, clientAddress: endpoint }: Pick<Newcomer, 'name' | 'clientAddress'>,
 ): Promise<void> {
   const client = connect({ ...options, endpoints: [endpoint], timeoutMs: probeMs });
-  const isRunning = await client.cluster.status({ endpoint }).then(
-    (status) => status.name === name,
-    (error: unknown) => error instanceof QuorateError && isDenial(error.reason),
-  );
+  const isRunning = await client.cluster.status({ endpoint }).then((status) => status.name === name, isDenied);
   await client.close();
   if (!isRunning) return;
   throw new FatalError(

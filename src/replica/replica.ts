@@ -10,7 +10,7 @@ import type { Faults } from '../base/faults.js';
 import type { ClusterId, MemberId, Principal, Revision, Term } from '../base/ids.js';
 import type { Command } from '../core/machine/commands/all.js';
 import type { StateMachine } from '../core/machine/state-machine.js';
-import type { FollowerStatus } from '../core/raft/types.js';
+import type { FollowerStatus, Membership } from '../core/raft/types.js';
 import type { Snapshot } from '../storage/store.js';
 import { replicaBounds } from './bounds.js';
 import { type Components, createComponents } from './components.js';
@@ -304,6 +304,10 @@ export class MemberReplica implements Replica {
 
   get members(): readonly MemberInfo[] {
     return this.components.peers.list;
+  }
+
+  get membership(): Membership {
+    return this.components.peers.applied;
   }
 
   get membersHash(): number {

@@ -8,7 +8,7 @@ import type { Command } from '../core/machine/commands/all.js';
 import type { StateMachine } from '../core/machine/state-machine.js';
 import type { Outcome } from '../core/machine/types.js';
 import type { ZnodeEvent } from '../core/model/znode.js';
-import type { FollowerStatus, RaftRole } from '../core/raft/types.js';
+import type { FollowerStatus, Membership, RaftRole } from '../core/raft/types.js';
 import type { Snapshot } from '../storage/store.js';
 import type { Alarm } from './monitor/alarms.js';
 import type { DiskStatus } from './monitor/disk-thresholds.js';
@@ -187,6 +187,8 @@ export interface Replica {
   readonly term: Term;
   readonly memberName: string;
   readonly members: readonly MemberInfo[];
+  /** The membership at the applied index. `members` also reflects changes that may never commit. */
+  readonly membership: Membership;
   /** A nonzero hash of the member list. It also changes when a member is started for the first time. */
   readonly membersHash: number;
   /** The ID of the cluster's era, or 0 if it has none yet. */

@@ -285,7 +285,6 @@ test('rotate the CA', async () => {
 
 test('add and remove a read replica and a remote learner', async () => {
   await site.boot([fourth]);
-  await site.admit([fourth]);
   const installAs = (name: string) =>
     `scp quorate.tar.gz ${name}.join ${fourth}:; ssh ${fourth} "$install ${name}.join"`;
   const checkAndRemove = async (name: string) => {
@@ -315,7 +314,6 @@ test('choose among diverged members, and rebuild the first member', async () => 
         step(start).replace('ADDRESS', `https://${first}:7101`).replace('FILE', 'n1.snapshot').replace('NAME', 'n2');
       await site.type(`${fill('quorate export')} > n1.jsonl; ${fill('quorate backup')}; ${fill('quorate cluster')}`);
       await follow(backups, 'Rebuild a member');
-      await site.admit([first]);
       const [replace = ''] = commandsOf(deploy, 'Replace a failed node').split('\nexport ');
       await site.type(replace.replaceAll('n4', 'n1').replaceAll(fourth, first));
       await members.settled(three);
@@ -352,7 +350,6 @@ async function restore(file: string): Promise<string> {
       `${step('for n in')}\n${step('quorate invite').replaceAll('backup.snapshot', file)}`,
     );
     expect(output).toContain('in prod: paused');
-    await site.admit(hosts(2, 3));
     await install(2, 3);
     await members.settled(three);
     await site.type(`${step('quorate config resume')} prod/paused; ${step('quorate config abort')} prod/paused`);

@@ -125,13 +125,6 @@ export class Site {
     if (this.members) this.members.access = { ...this.members.access, user: 'root', password };
   }
 
-  /** Stores a join token on each host. */
-  async admit(addresses: readonly string[]): Promise<void> {
-    const commands = securityPage.blocks('sh', 'Join tokens').join('');
-    // A token's name has the current second.
-    for (const host of addresses) await this.type(`${commands.replace('10.0.0.4', host)}sleep 1`);
-  }
-
   /** Runs commands as root on a host. */
   on(host: string, commands: string): Promise<string> {
     return podman('exec', this.machines.nameOf(host), 'bash', '-ec', commands);

@@ -97,7 +97,6 @@ test('a new version is installed under load', async () => {
 
 test('the bootstrap member fails while it is the leader, and is replaced under load', async () => {
   await site.boot(hosts(4));
-  await site.admit(hosts(4));
   await members.only(first).cluster.transferLeadership('n1');
   await underLoad(members.client(three), async () => {
     await site.powerOff(first);
@@ -127,7 +126,6 @@ test('a member that lost its disk is replaced with the same name and address', a
 
 test('five hosts survive the loss of two', async () => {
   await site.boot(hosts(5, 6));
-  await site.admit(hosts(5, 6));
   await underLoad(members.client(hosts(2, 3, 4)), () => site.follow('Add a node'));
   const { leader, followers } = await members.settled(five);
   await underLoad(members.client(five), () =>

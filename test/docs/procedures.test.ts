@@ -27,7 +27,7 @@ const runners: Readonly<Record<string, readonly string[]>> = {
   monitoring: [operations],
   quotas: [operations],
   runbook: [operations],
-  security: [operations, 'test/deploy/site.ts', 'test/e2e/secure-cluster.long.test.ts', takingAway],
+  security: [operations, 'test/e2e/secure-cluster.long.test.ts', takingAway],
   'take-access-away': [takingAway],
   tuning: [operations],
   upgrade: [operations],

@@ -106,6 +106,7 @@ export class FakeReplica implements Replica {
     clientAddress: `127.0.0.1:710${id}`,
     peerAddress: `127.0.0.1:720${id}`,
   }));
+  readonly membership = { voters: this.members.map(({ id }) => id), outgoing: [], learners: [] };
   /** Zero, so that clients keep the endpoints they were given. */
   readonly membersHash: number = 0;
   readonly eraId: number = 0;

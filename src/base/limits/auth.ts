@@ -19,6 +19,8 @@ export const authLimits = {
   tokenWarningMs: 14 * 86_400_000,
   /** The expiry of a member's certificate or CA is announced this long before. */
   certificateWarningMs: 30 * 86_400_000,
+  /** How long a join file admits its member, or lets the first member bootstrap the cluster. */
+  joinFileMs: 86_400_000,
   /** Maximum expired tokens that are kept because they were in use, and for how long after their expiry. */
   expiredTokens: 1_000,
   expiredTokenMs: 90 * 86_400_000,

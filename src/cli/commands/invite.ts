@@ -1,8 +1,10 @@
 import { existsSync } from 'node:fs';
 import type { Command } from 'commander';
+import { limits } from '../../base/limits.js';
 import { formatAddress } from '../../base/settings/address.js';
 import { replaceFile } from '../../base/system/replace-file.js';
 import { joinFileText } from '../../member/settings/join-file.js';
+import { signJoinTicket } from '../../net/tls/join-ticket.js';
 import { formatOf, localCommand, printResult } from '../../terminal/call.js';
 import { endpoints, filePath, port } from '../../terminal/parse.js';
 import type { Terminal } from '../../terminal/terminal.js';
@@ -16,9 +18,6 @@ interface Options extends ValidityOptions {
   readonly stayLearner: boolean | undefined;
   readonly out: string | undefined;
 }
-
-/** How long the first member's join file can be used to bootstrap the cluster. */
-const bootstrapWindowMs = 86_400_000;
 
 export function inviteCommand(terminal: Terminal): Command {
   return withDays(
@@ -44,7 +43,7 @@ export function inviteCommand(terminal: Terminal): Command {
       `
 Copy the file to the member's host and run "quorate member --join-file NAME.join" there. Then delete the local
 copy, because it contains the member's private key. The first member that you invite bootstraps the cluster, so
-start it first.
+start it first. Use each file within a day. It needs no token, even if authentication is enabled.
 To renew a member's certificate, invite the member again and replace its join file. The member reloads the file
 within seconds.
 
@@ -67,17 +66,21 @@ Examples:
       const file = options.out ?? `${name}.join`;
       const isRenewed = existsSync(file);
       const { cert, key } = await certifyMember(authority, authority.cluster, name, [address], options.days);
+      const peer = formatAddress({ host: address, port: options.peerPort });
+      const claims = { name, clientAddress: client, peerAddress: peer, stayLearner: options.stayLearner ?? false };
+      const ticket = signJoinTicket({ cluster: authority.cluster, ...claims, issuedAtMs: Date.now() }, authority);
       const content = {
         cluster: authority.cluster,
         name,
         client,
-        peer: formatAddress({ host: address, port: options.peerPort }),
+        peer,
         members: members.map((member) => member.replace(/^https:\/\//, '')),
         ...(members.length === 0 && {
-          foundsUntil: new Date(Date.now() + bootstrapWindowMs).toISOString(),
+          foundsUntil: new Date(Date.now() + limits.joinFileMs).toISOString(),
           rootHash: folder.rootHash,
         }),
         ...(options.stayLearner && { stayLearner: true }),
+        ...(members.length > 0 && { ticket }),
         ...{ cert, key, ca: folder.trusted },
       };
       await replaceFile(file, joinFileText(content));

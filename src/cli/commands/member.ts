@@ -43,7 +43,7 @@ export function memberCommand(terminal: Terminal): Command {
     .option('--join-file <file>', 'bootstrap or join a cluster with a file from "quorate invite"', filePath)
     .option(
       '--token-file <file>',
-      'token with the "members" permission, for joining a cluster with authentication enabled',
+      'with --join: token with the "members" permission, if authentication is enabled',
       filePath,
     )
     .option('--client <address>', 'with --join: host:port for client connections', address)

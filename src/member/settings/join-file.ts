@@ -25,6 +25,8 @@ const schema = z.object({
   rootHash: text.optional(),
   /** If true, the member is not promoted to voter. */
   stayLearner: z.boolean().optional(),
+  /** Admits the member to a cluster that has authentication enabled. See net/tls/join-ticket.ts. */
+  ticket: text.optional(),
   cert: text,
   key: text,
   ca: text,

@@ -37,6 +37,7 @@ import {
   type UpgradeRequest,
   type UpgradeResponseIn,
 } from '../../wire/proto/gen/quorate.js';
+import { JoinTickets } from './join-tickets.js';
 import { memberView, serveMembers } from './members.js';
 import { streamSnapshot } from './snapshot.js';
 
@@ -57,6 +58,7 @@ export interface ClusterOptions {
 export function serveCluster(table: Handlers, replica: Replica, options: ClusterOptions): void {
   const { clusterName, tls, xds, safeguards, conditions } = options;
   const hashed = new SharedWork(() => stateHash(replica));
+  const tickets = new JoinTickets(clusterName, tls);
   table.unary(clusterService.status, ({ withStateHash }, call) => {
     call.require(withStateHash ? need.members : need.status);
     call.settle(
@@ -76,10 +78,10 @@ export function serveCluster(table: Handlers, replica: Replica, options: Cluster
       call.reply({ header: headerOf(replica, call.machine.revision), conditions: found.map(plainCondition) }),
     );
   });
-  table.unary(clusterService.listMembers, (_request, call) => onListMembers(clusterName, call));
+  table.unary(clusterService.listMembers, (_request, call) => onListMembers(clusterName, call, tickets));
   table.unary(clusterService.rebalance, onRebalance);
   table.unary(clusterService.transferLeadership, withPermission(need.members, onTransferLeadership));
-  serveMembers(table);
+  serveMembers(table, tickets);
   table.unary(clusterService.upgrade, withPermission(need.members, onUpgrade));
   table.unary(clusterService.compact, onCompact);
   table.serverStream(clusterService.snapshot, (_request, call) => streamSnapshot(call));
@@ -188,8 +190,9 @@ function roleName(role: RaftRole): string {
   }
 }
 
-function onListMembers(clusterName: string, call: UnaryCall<ListMembersResponseIn>): void {
-  call.require(need.status);
+function onListMembers(clusterName: string, call: UnaryCall<ListMembersResponseIn>, tickets: JoinTickets): void {
+  if (tickets.isPresentedBy(call)) tickets.require(call);
+  else call.require(need.status);
   const { replica } = call;
   call.reply({
     header: headerOf(replica, call.revision),

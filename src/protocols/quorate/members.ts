@@ -3,7 +3,7 @@ import { QuorateError } from '../../base/errors.js';
 import type { MemberId } from '../../base/ids.js';
 import { need } from '../../core/model/grant.js';
 import { checkMemberAddress, checkMemberName, shown } from '../../core/model/validate.js';
-import type { MemberInfo } from '../../replica/types.js';
+import type { MemberChangeRequest, MemberInfo } from '../../replica/types.js';
 import type { Member } from '../../server/call/access.js';
 import { headerOf } from '../../server/call/header.js';
 import type { UnaryCall } from '../../server/call/unary-call.js';
@@ -22,9 +22,13 @@ import {
   type SetReadReplicaRequest,
   type SetReadReplicaResponseIn,
 } from '../../wire/proto/gen/quorate.js';
+import type { JoinTickets } from './join-tickets.js';
 
-export function serveMembers(table: Handlers): void {
-  table.unary(clusterService.addMember, withPermission(need.members, onAddMember));
+export function serveMembers(table: Handlers, tickets: JoinTickets): void {
+  table.unary(clusterService.addMember, (request, call) => {
+    if (tickets.isPresentedBy(call)) onJoin(request, call, tickets);
+    else call.ifAllowed(need.members, () => onAddMember(request, call));
+  });
   table.unary(clusterService.promoteMember, withPermission(need.members, onPromoteMember));
   table.unary(clusterService.setReadReplica, withPermission(need.members, onSetReadReplica));
   table.unary(clusterService.removeMember, withPermission(need.members, onRemoveMember));
@@ -35,6 +39,12 @@ function onAddMember(request: AddMemberRequest, call: UnaryCall<AddMemberRespons
   call.settle(add(call, request, undefined));
 }
 
+function onJoin(request: AddMemberRequest, call: UnaryCall<AddMemberResponseIn>, tickets: JoinTickets): void {
+  tickets.changeFor(call, request);
+  // Decide again after the barrier, because this member may not have known of a removal.
+  call.readAt(undefined, () => call.settle(add(call, request, undefined, tickets.changeFor(call, request))));
+}
+
 function onReplaceMember(request: ReplaceMemberRequest, call: UnaryCall<ReplaceMemberResponseIn>): void {
   const { successor } = request;
   if (!successor) throw new QuorateError('INVALID_FIELD', 'successor is missing', { field: 'successor' });
@@ -42,10 +52,12 @@ function onReplaceMember(request: ReplaceMemberRequest, call: UnaryCall<ReplaceM
   call.settle(add(call, successor, leaving));
 }
 
+/** @param admitting the change to make instead of a plain addition */
 async function add(
   call: UnaryCall<AddMemberResponseIn>,
   request: AddMemberRequest,
   replaces: MemberId | undefined,
+  admitting?: MemberChangeRequest,
 ): Promise<AddMemberResponseIn> {
   const { name, clientAddress, peerAddress, stayLearner } = request;
   checkMemberName(name);
@@ -56,7 +68,7 @@ async function add(
   const { replica } = call;
   const promote = !stayLearner || replaces !== undefined;
   const asked = { name, clientAddress, peerAddress };
-  const id = await call.changeMembership({ kind: 'add', ...asked, promote, replaces });
+  const id = await call.changeMembership(admitting ?? { kind: 'add', ...asked, promote, replaces });
   // Fall back to the requested values if the new member is no longer listed. Since it was added, it may have been
   // promoted or removed again.
   const added = replica.members.find((member) => member.id === id) ?? { id, ...asked, learner: true };

@@ -14,6 +14,7 @@ export interface Who extends JwtSubject {
     | 'certificate'
     | 'access-key'
     | 'sasl'
+    | 'join-file'
     | 'anonymous'
     | 'invalid'
     | 'local'

@@ -211,7 +211,7 @@ export abstract class Access implements Suspendable {
   /** Changes the cluster's membership and audits the outcome (see Replica.changeMembership). */
   changeMembership(change: MemberChangeRequest): Promise<MemberId> {
     const what = actionOfMemberChange(change, this.replica.members);
-    const user = this.machine.auth.holderOf(this.caller.principal)?.user.name;
+    const user = this.machine.auth.holderOf(this.caller.principal)?.user.name ?? this.caller.joinFile;
     const changed = this.calls.replica.changeMembership({ ...change, user }, this.waitUntil, () => this.over);
     return this.audited(changed, () => what);
   }

@@ -48,11 +48,12 @@ export class CallAudit implements WriteListener {
     path: string,
     isSigned = false,
     subject?: JwtSubject,
-    private readonly ended?: EndedToken,
+    /** Names a caller whose credential belongs to no current user. */
+    private readonly outsider?: EndedToken & Pick<Who, 'via'>,
   ) {
-    if (ended) {
-      const { user, token, revoked } = ended;
-      this.actor = calls.audit.actor({ user, via: 'invalid', token, revoked, ...placeOf(origin, path) });
+    if (outsider) {
+      const { user, via, token, revoked } = outsider;
+      this.actor = calls.audit.actor({ user, via, token, revoked, ...placeOf(origin, path) });
       return;
     }
     let known = actors.get(origin);
@@ -105,7 +106,7 @@ export class CallAudit implements WriteListener {
     const user = this.calls.replica.machine.auth.users.get(name)?.name;
     const { user: _user, token: _token, sub: _sub, workload: _workload, ...where } = this.actor.who;
     this.isDenied = outcome !== 'ok';
-    const who: Who = this.ended ? this.actor.who : { user, ...where, via: this.isDenied ? 'invalid' : via };
+    const who: Who = this.outsider ? this.actor.who : { user, ...where, via: this.isDenied ? 'invalid' : via };
     this.calls.audit.note(who, { action: 'login' }, outcome);
   }
 

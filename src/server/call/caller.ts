@@ -69,6 +69,8 @@ export class Caller {
   session: LoginSession | undefined;
   /** Set if the caller presented a JWT. */
   workload: Workload | undefined;
+  /** The label of the caller's join ticket, if the handler accepts tickets and has verified this one. */
+  joinFile: string | undefined;
   /** When the caller's streams must end, in Unix milliseconds. Undefined if they may outlast its credential. */
   expiresAtMs: number | undefined;
   private required: readonly RequiredPermission[] | undefined;
@@ -484,7 +486,9 @@ export class Caller {
       path,
       isSigned,
       this.workload?.subject,
-      this.endedToken,
+      this.joinFile
+        ? { via: 'join-file', user: this.joinFile }
+        : this.endedToken && { ...this.endedToken, via: 'invalid' },
     );
     return this.audited;
   }

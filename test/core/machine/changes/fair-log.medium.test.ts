@@ -97,6 +97,23 @@ it.each([
   }
 });
 
+it.each([
+  ['while there is room', ['', 'a'], 40, false],
+  ['if another namespace fills the log', ['a'], 500, false],
+  ['if it fills the log itself', [''], 500, true],
+  ['if every namespace has one item', undefined, 500, true],
+])('reports whether a namespace may have lost recent items %s', (_, namespaces, count, expected) => {
+  const log = new FairLog<Item>(new Journal(), 'log/', {
+    ...{ capacity: () => 100, bytesPerWeight: 0, weightOf: () => 1 },
+    ...{ sourceOf: () => '', isCapped: () => false },
+  });
+  const append = (namespace: string) =>
+    log.append((id) => ({ id, revision: id, atMs: 0, source: '', namespace, weight: 1 }));
+  const first = append('');
+  for (let n = 0; n < count; n++) append(namespaces?.[n % namespaces.length] ?? `n${n}`);
+  expect([log.isUnderPressure(''), log.get(first.id) === undefined]).toEqual([expected, expected]);
+});
+
 it('continues an iteration after the log was compacted', () => {
   const log = new FairLog<Item>(new Journal(), 'log/', {
     ...{ capacity: () => 100, bytesPerWeight: 0, weightOf: () => 1 },
