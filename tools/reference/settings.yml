@@ -155,9 +155,10 @@ dns:
   maxStale: off
 
 # Restricts the targets of health checks (docs/guides/service-discovery.md).
-# Default: no restrictions
+# Default: only link-local and cloud metadata addresses are denied
 # checks:
-#   # Addresses and networks that health checks may connect to. Default: all
+#   # Addresses and networks that health checks may connect to. Link-local and cloud metadata addresses need an entry of
+#   # their own. Default: all others
 #   allow: [10.0.0.0/8]
 #   # Addresses and networks that health checks must not connect to. Takes precedence over `allow`. Default: none
 #   deny: [10.0.0.1]
@@ -165,9 +166,10 @@ dns:
 #   ports: [443, 8000-8999]
 
 # Restricts the receivers of webhooks (docs/guides/webhooks.md).
-# Default: no restrictions
+# Default: only link-local and cloud metadata addresses are denied
 # webhooks:
-#   # Addresses and networks that webhooks may connect to. Default: all
+#   # Addresses and networks that webhooks may connect to. Link-local and cloud metadata addresses need an entry of
+#   # their own. Default: all others
 #   allow: [10.0.0.0/8]
 #   # Addresses and networks that webhooks must not connect to. Takes precedence over `allow`. Default: none
 #   deny: [10.0.0.1]

@@ -78,7 +78,7 @@ function checkProbes(reports: readonly Report[]): Finding {
     'cluster',
     stateOf(open.length > 0),
     open.length > 0
-      ? `health checks on ${namesOf(open)} may connect to any address`
+      ? `health checks on ${namesOf(open)} may connect to any address that is not link-local`
       : 'health check targets are restricted',
     `add "checks: { allow: [NETWORK] }" with your services' networks to the members' settings, ${restart}`,
   );

@@ -40,7 +40,8 @@ export class IssuerRequests {
     private readonly timeoutMs: number = limits.issuerTimeoutMs,
     private readonly environment: Environment = process.env,
   ) {
-    this.policy = new TargetPolicy(targets);
+    // Requests to issuers need a valid certificate, which no metadata service has.
+    this.policy = new TargetPolicy(targets, { allowsMetadata: true });
   }
 
   /**

@@ -14,12 +14,14 @@ export interface Peer {
   readonly section: string;
   /** How to trust a private CA. */
   readonly caAdvice: string;
+  /** Says what is denied even without settings. */
+  readonly denialNote?: string;
 }
 
 export const extraCaAdvice = 'set NODE_EXTRA_CA_CERTS on the members';
 
-export function notAllowed({ section }: Peer): string {
-  return `the "${section}" settings do not allow this address or port`;
+export function notAllowed({ section, denialNote }: Peer): string {
+  return `the "${section}" settings do not allow this address or port${denialNote ? ` (${denialNote})` : ''}`;
 }
 
 const causes: Readonly<Record<string, string>> = {

@@ -33,7 +33,7 @@ export class Transport {
     const { dialer, policy } = this;
     const proxy = proxyFor(target, environment);
     if (!proxy) return this.exchange(target, () => dialer.connect(target));
-    if (!policy.allowsPort(target.port)) throw new DeliveryError(notAllowed(this.peer));
+    if (!policy.allowsUnresolved(target)) throw new DeliveryError(notAllowed(this.peer));
     // Most proxies tunnel only to port 443, so plain HTTP is forwarded if the proxy may resolve the name.
     if (!target.tls && !policy.restrictsAddresses)
       return this.toProxy(proxy, { ...target, path: `http://${wireHeaders(target).Host}${target.path}` });

@@ -23,7 +23,12 @@ export interface Attempt {
   readonly retryAfterMs?: number | undefined;
 }
 
-const receiver: Peer = { name: 'receiver', section: 'webhooks', caAdvice: extraCaAdvice };
+const receiver: Peer = {
+  name: 'receiver',
+  section: 'webhooks',
+  caAdvice: extraCaAdvice,
+  denialNote: 'a link-local or cloud metadata address must be named in webhooks.allow',
+};
 
 export class WebhookSender {
   private readonly policy: TargetPolicy;
