@@ -10,6 +10,7 @@ import { allocatorWarning } from '../base/system/allocator.js';
 import { killUnlessExiting } from '../base/system/exit.js';
 import { availableMemory, heapLimit, plannedHeap } from '../base/system/memory.js';
 import { isSupervised } from '../base/system/parent-channel.js';
+import { restrictDirectory } from '../base/system/restrict-directory.js';
 import { notifyReady } from '../base/system/service-manager.js';
 import { memberLoadedChannel } from '../base/system/startup-channel.js';
 import { removedMemberAdvice } from '../base/text/removed-member.js';
@@ -88,6 +89,12 @@ export class Member {
       ? openJoining(this.joining, self, opening)
       : openConfigured(settings, self, opening, log));
     if (!start) return this.logRemoval();
+    const exposure = await restrictDirectory(self.dataDirectory);
+    if (exposure)
+      log.warn(
+        {},
+        `data directory ${self.dataDirectory} is accessible to other users, and its mode was not changed: ${exposure}; use a directory that this user owns, with mode 0700`,
+      );
     if (start.stored.loss) log.warn({}, `data directory ${self.dataDirectory}: ${start.stored.loss.what}`);
     const isRemoved = () => this.isRemoved;
     const components = await assemble({

@@ -1,4 +1,4 @@
-import { cpSync, readdirSync, readFileSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
+import { chmodSync, cpSync, readdirSync, readFileSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { packageFile } from '../../src/base/package.js';
@@ -22,6 +22,24 @@ test('a sole founder that has lost its disk lets the members that joined it expo
   cluster.boot('n1');
   await expect.poll(() => cluster.output('n1')).toContain('empty data directory in an existing cluster');
   await expect.poll(async () => (await cluster.pinned('n1').config.get('prod/a'))?.text()).toBe('kept');
+});
+
+test('a member takes access to an existing data directory from other users, and starts even if it cannot', async () => {
+  const cluster = await TestCluster.start({ members: 1 });
+  onTestFinished(() => cluster.stop());
+  const directory = cluster.dataDirectory('n1');
+  const modeAfterStartWith = async (mode: number) => {
+    await cluster.kill('n1');
+    chmodSync(directory, mode);
+    cluster.boot('n1');
+    await cluster.client().config.put('prod/a', '1', { timeoutMs: 60_000 });
+    return statSync(directory).mode & 0o7777;
+  };
+  expect(await modeAfterStartWith(0o755)).toBe(0o700);
+  expect(cluster.output('n1')).not.toContain('accessible to other users');
+  // Unlike another owner, the sticky bit also stops a test that runs as root.
+  expect(await modeAfterStartWith(0o1777)).toBe(0o1777);
+  await expect.poll(() => cluster.output('n1')).toContain('accessible to other users');
 });
 
 test('a member reuses its code cache, repairs it, and starts without it', async () => {

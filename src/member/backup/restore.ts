@@ -14,6 +14,7 @@ import { ExitCode, FatalError } from '../../base/errors.js';
 import { type LeaseId, term as termOf } from '../../base/ids.js';
 import { makeDirectory } from '../../base/system/make-directory.js';
 import { renamePath } from '../../base/system/platform.js';
+import { restrictDirectory } from '../../base/system/restrict-directory.js';
 import { syncDirectory } from '../../base/system/sync-directory.js';
 import { uniqueSuffix } from '../../base/system/unique-suffix.js';
 import type { LeaseState } from '../../core/machine/types.js';
@@ -204,6 +205,7 @@ async function writeDataDirectory(
   await makeDirectory(directory).catch((error: unknown) => {
     throw fileFailure(directory, 'write', error);
   });
+  await restrictDirectory(directory);
   await withStore(directory, { clusterId, memberId, memberName }, (store) =>
     restoreInto(store, snapshot.chunks(), start),
   );

@@ -1,4 +1,4 @@
-import { mkdtemp, readdir, rm } from 'node:fs/promises';
+import { mkdtemp, readdir, rm, stat } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
@@ -45,6 +45,15 @@ test('rejects a backup that does not fit in memory, and creates no files', async
   expect(await readdir(directory)).toEqual(['full.snapshot']);
   const { summary } = await restore(2_000);
   expect(summary.memoryBytes).toBeGreaterThan(300);
+});
+
+test('makes the restored directory accessible only to its owner', async () => {
+  const file = path.join(directory, 'full.snapshot');
+  await save(file);
+  const members = 'members: [{ name: n1, client: 127.0.0.1:7101, peer: 127.0.0.1:7201 }]';
+  const settings = parseSettings(`cluster: fresh\n${members}\n`, path.join(directory, 'cluster.yml'));
+  const { directories } = await restoreSnapshot({ file, settings, name: undefined, data: undefined });
+  expect((await stat(directories[0]?.directory ?? '')).mode & 0o777).toBe(0o700);
 });
 
 test('skips terms, but not so many that the first election waits as after data loss', async () => {
