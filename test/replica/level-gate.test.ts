@@ -134,8 +134,9 @@ it('a member under a leader of the previous release does no work, and names the 
   expect(held.warnings.filter((warning) => warning === remedy)).toHaveLength(1);
 });
 
-it('an upgrade through a held member opens its gate', async () => {
+it('an upgrade through a held member opens its gate, although it supports a later level than the others', async () => {
   const held = await holdMember();
+  await restart(held, { ...current, knownLevel: newLevel + 1 });
   expect(await write(held)).toBe('MEMBER_STARTING');
   expect(await read(held, 'readBarrierAtAnyLevel')).toBe(oldLevel);
   expect(await cluster.during(held.running.raiseLevel(cluster.now + 10 * electionMs))).toBe(newLevel);

@@ -82,7 +82,7 @@ export class Peers {
     now: number,
     isAbandoned?: () => boolean,
   ): Promise<number> {
-    const target = Math.max(machine.level, this.upgrade.highest(raft));
+    const target = this.upgrade.target(raft, machine);
     const resultOf = ({ level }: AppliedMembership): number | undefined => (level >= target ? level : undefined);
     return this.changes.add({ kind: 'raiseLevel', level: target }, resultOf, deadline, now, isAbandoned);
   }

@@ -117,9 +117,13 @@ export class LevelUpgrade {
     return { refused: 'notLeader', why: 'this member is transferring leadership', index: 0 };
   }
 
-  /** The highest feature level that any member is known to support. */
-  highest(raft: Raft): number {
-    return Math.max(...allMembers(raft.status().membership).map((id) => this.versionOf(id)?.maxLevel ?? 0));
+  /**
+   * The level that an operator's upgrade asks for: the highest that any member supports. Below the minimum, it is the
+   * minimum, which members of the previous release support too.
+   */
+  target(raft: Raft, { level }: StateMachine): number {
+    if (level < this.minLevel) return this.minLevel;
+    return Math.max(level, ...allMembers(raft.status().membership).map((id) => this.versionOf(id)?.maxLevel ?? 0));
   }
 
   private raise(raft: Raft, machine: StateMachine, level: number): number | undefined {

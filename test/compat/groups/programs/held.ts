@@ -33,7 +33,9 @@ export async function heldInNewCluster(play: Play): Promise<void> {
     });
     cluster.start('n5', 'old');
     await cluster.ready('n5');
-    await raiseLevel(play, cluster, held);
+    // With every member present, a new cluster raises its level by itself.
+    await cluster.untilLevel(MIN_LEVEL);
+    await expectServing(play, cluster, held);
   } finally {
     await cluster.down();
   }
@@ -130,12 +132,17 @@ async function upgradeFollower(
   return held;
 }
 
-async function raiseLevel({ checks }: Play, cluster: MixedCluster, held: string): Promise<void> {
+async function raiseLevel(play: Play, cluster: MixedCluster, held: string): Promise<void> {
   const quorate = (line: string) => cluster.cliOrThrow('new', line, cluster.address(held));
-  await checks.check('cluster upgrade succeeds through the held member', async () => {
+  await play.checks.check('cluster upgrade succeeds through the held member', async () => {
     await cluster.caughtUp();
     expectEqual(JSON.parse(await quorate('cluster upgrade --json')), { level: MIN_LEVEL });
   });
+  await expectServing(play, cluster, held);
+}
+
+async function expectServing({ checks }: Play, cluster: MixedCluster, held: string): Promise<void> {
+  const quorate = (line: string) => cluster.cliOrThrow('new', line, cluster.address(held));
   await checks.check('the member then serves, and has not applied the rejected write', async () => {
     await cluster.ready(held);
     expectEqual(await quorate('config get prod/limit'), '1');
