@@ -24,7 +24,10 @@ export const MIN_LEVEL = 23;
  *
  * Add each difference with the next level, so that clusters running a commit between two releases also upgrade safely.
  */
-export const since = {} as const satisfies Record<string, number>;
+export const since = {
+  /** The auth change `narrowToken`, with which the removal of a namespace takes grants from a token. */
+  tokenNarrowing: 24,
+} as const satisfies Record<string, number>;
 
 /** The highest feature level that this version supports. */
 export const KNOWN_LEVEL = Math.max(MIN_LEVEL, ...Object.values<number>(since));

@@ -149,7 +149,7 @@ export type {
   ReleaseMove,
   ReleaseRef,
 } from './config/releases.js';
-export type { NamespaceContents, RemoveNamespaceOptions } from './config/remove-namespace.js';
+export type { NamespaceContents, RemovedAccess, RemoveNamespaceOptions } from './config/remove-namespace.js';
 export type { RequestCounter } from './config/request-counter.js';
 export type { ConfigSchema, PutSchemaOptions, SchemaClient, SchemaSummary } from './config/schemas.js';
 export type { SearchOptions } from './config/search.js';

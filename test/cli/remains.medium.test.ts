@@ -2,8 +2,8 @@
 
 import { execFileSync } from 'node:child_process';
 import { afterAll, describe, expect, it, onTestFinished, vi } from 'vitest';
-import { KNOWN_LEVEL } from '../../src/base/levels.js';
-import { connect, type RemainingItem } from '../../src/client/index.js';
+import { KNOWN_LEVEL, since } from '../../src/base/levels.js';
+import { connect, type QuorateClient, type RemainingItem } from '../../src/client/index.js';
 import { replaySince } from '../../src/core/machine/replay-levels.js';
 import { callsIn } from '../docs/shell.js';
 import { secret, startMember } from '../server/secrets/fixture.js';
@@ -371,17 +371,75 @@ describe('the removal of a namespace', () => {
     ...['access-keys apollo-keys/lab/shop', 'reference prod/job.json'],
   ];
 
-  it('lists what names it in the preview and in the result, and --yes ends none', async () => {
+  const kept = ['grant wide', 'access-keys apollo-keys/lab/shop', 'reference prod/job.json'];
+  const grantsOfRoles = async ({ auth }: QuorateClient) =>
+    Object.fromEntries((await auth.roles()).map(({ name, grants }) => [name, grants]));
+
+  it('with --keep-access, lists what names it in the preview and in the result, and ends none', async () => {
     const { listed, attended, cli, endAll, client } = await lab();
-    expect(await listed(`${line} --dry-run`)).toEqual(all);
-    expect(await cli(line)).toMatchObject({ code: 2, errors: expect.stringContaining('9 items would remain') });
-    const { errors, questions } = await attended(`${line} --yes`, ['y']);
-    expect(questions).toEqual([]);
+    const keep = `${line} --keep-access`;
+    expect(await listed(`${keep} --dry-run`)).toEqual(all);
+    expect(await cli(keep)).toMatchObject({ code: 2, errors: expect.stringContaining('9 items would remain') });
+    const { errors, questions } = await attended(keep, ['y', 'y']);
+    expect(questions).toHaveLength(1);
     expect(errors).toContain('prod/job.json refers to the secret lab/db/password');
-    expect(await listed(`${line} --yes`)).toEqual(all);
-    await endAll(errors);
-    expect(await listed(`${line} --yes`)).toEqual(byHand);
+    expect(await listed(`${keep} --yes`)).toEqual(all);
+    await endAll(errors.slice(errors.indexOf('9 items remain')));
+    expect(await listed(`${keep} --yes`)).toEqual(byHand);
     expect(await client.webhooks.get('both')).toMatchObject({ namespaces: ['prod'] });
+  });
+
+  it('previews and ends the grants inside it and its place in webhook filters, and leaves no empty list', async () => {
+    const { listed, cli, client, as } = await lab();
+    const grants = ['config read lab', 'config read prod'];
+    const shared = as((await client.auth.createToken('shared', { grants })).secret);
+    await client.auth.createToken('scraper', { grants: ['service read lab', 'metrics'] });
+    const before = await grantsOfRoles(client);
+    expect(await listed(`${line} --dry-run`)).toEqual(kept);
+    const preview = await cli(line);
+    expect(preview.code).toBe(2);
+    for (const text of ['token lab of root is revoked', 'webhook only is removed', '3 items would remain'])
+      expect(preview.errors).toContain(text);
+    expect(await grantsOfRoles(client)).toEqual(before);
+
+    expect(await listed(`${line} --yes`)).toEqual(kept);
+    expect(await grantsOfRoles(client)).toEqual({ ...before, old: [] });
+    const tokens = (await client.auth.tokens()).map(({ name, grants }) => [name, grants]);
+    expect(Object.fromEntries(tokens)).toEqual({
+      shared: ['config read prod/*'],
+      scraper: ['metrics'],
+      tests: ['admin'],
+    });
+    expect(await client.webhooks.list()).toMatchObject([
+      { name: 'all', namespaces: ['*'] },
+      { name: 'both', namespaces: ['prod'] },
+    ]);
+    expect(await shared.config.get('prod/job.json')).toBeDefined();
+    await expect(shared.config.get('lab/own.json')).rejects.toMatchObject({ reason: 'PERMISSION_DENIED' });
+  });
+
+  it('ends the access in the HTTP API too, also if nothing else is stored, and asks first', async () => {
+    const { http, client, cli } = await lab();
+    const remove = (keepAccess?: boolean) =>
+      http.call('DELETE /namespaces/{namespace}', { namespace: 'lab', keepAccess });
+    expect(await remove(true)).toMatchObject({ exists: true, access: [] });
+    expect((await cli(line)).code).toBe(2);
+    expect((await remove()).access.map(({ name }) => name)).toEqual(['old', 'lab', 'both', 'only']);
+    expect(await client.config.removeNamespace('lab')).toMatchObject({ exists: false, access: [] });
+  });
+
+  it('changes nothing if the caller may not end the access, or the cluster cannot yet', async () => {
+    const { listed, cli, client, person, config } = await lab();
+    expect(await cli(`${line} --yes`, person('config write *').session)).toMatchObject({ code: 6 });
+    await client.auth.createToken('shared', { grants: ['config read lab', 'config read prod'] });
+    const level = vi.spyOn(since as { tokenNarrowing: number }, 'tokenNarrowing', 'get');
+    level.mockReturnValue(KNOWN_LEVEL + 1);
+    onTestFinished(() => level.mockRestore());
+    expect((await cli(`${line} --yes`)).errors).toMatch(/token shared of root.*cluster upgrade.*--keep-access/);
+    expect(await config.get('lab/own.json')).toBeDefined();
+    await client.auth.revokeToken('shared');
+    expect(await listed(`${line} --keep-access --dry-run`)).toEqual(all);
+    expect(await listed(`${line} --yes`)).toEqual(kept);
   });
 
   it('asks about the removal first, and then about what remains', async () => {
@@ -389,7 +447,7 @@ describe('the removal of a namespace', () => {
     expect(await attended(line, ['n'])).toMatchObject({ code: 1, errors: expect.stringContaining('prod/job.json') });
     expect(await config.get('lab/own.json')).toBeDefined();
     expect((await attended(line, ['y', 'y'])).questions[1]).toBe(
-      'End 7 items now, leaving those to end by hand? [y/N] ',
+      'End 1 item now, leaving those to end by hand? [y/N] ',
     );
     expect(await listed(`${line} --yes`)).toEqual(byHand);
   });

@@ -1,7 +1,7 @@
 /** Fetches and formats the list of what remains after something was taken away. */
 import { errorMessage } from '../../base/thrown.js';
 import { plainRemains } from '../../client/auth/remains.js';
-import type { Remains, RemainsSubject } from '../../client/index.js';
+import type { RemainingItem, Remains, RemainsSubject, RemovedAccess } from '../../client/index.js';
 import { counted, escapeControls } from '../../terminal/output/table.js';
 import type { Session } from '../../terminal/session.js';
 import { endingOf } from './endings.js';
@@ -14,19 +14,28 @@ export interface Listed extends Remains {
 /**
  * Never rejects, because the command's own change matters more.
  * @param subjects undefined if they are unknown
+ * @param ending in a preview, the access that the change itself will end
  */
 export async function fetchRemains(
   { client }: Session,
   subjects: readonly RemainsSubject[] | undefined,
+  ending: readonly RemovedAccess[] = [],
 ): Promise<Listed> {
   const unknown = plainRemains(null);
   if (!subjects) return { ...unknown, failure: 'it is unknown who has lost access' };
   if (subjects.length === 0) return { ...unknown, complete: true };
   try {
-    return client.auth.ownRemains ?? (await client.auth.remains(subjects));
+    const remains = client.auth.ownRemains ?? (await client.auth.remains(subjects));
+    return { ...remains, items: remains.items.filter((item) => !ending.some((each) => ends(each, item))) };
   } catch (error) {
     return { ...unknown, failure: errorMessage(error) };
   }
+}
+
+/** A role keeps its wider grants, which are the manual ones. */
+function ends(access: RemovedAccess, { kind, name, details, manual }: RemainingItem): boolean {
+  if (access.kind !== kind || access.name !== name) return false;
+  return kind === 'token' ? access.user === details[0] : !manual;
 }
 
 export function remainsJson({ failure: _failure, ...remains }: Listed): object {

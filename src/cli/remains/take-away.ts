@@ -2,7 +2,7 @@
 import { Option } from 'commander';
 import { errorMessage } from '../../base/thrown.js';
 import { reasonOf } from '../../client/errors.js';
-import type { QuorateClient, RemainingItem, RemainsSubject, TokenInfo } from '../../client/index.js';
+import type { QuorateClient, RemainingItem, RemainsSubject, RemovedAccess, TokenInfo } from '../../client/index.js';
 import { CommandError } from '../../terminal/exit-codes.js';
 import { counted, escapeControls } from '../../terminal/output/table.js';
 import type { Session } from '../../terminal/session.js';
@@ -26,6 +26,8 @@ export interface Outcome extends KeepOptions {
   readonly result: object;
   readonly text: () => string;
   readonly isPreview?: boolean;
+  /** See fetchRemains. */
+  readonly ending?: readonly RemovedAccess[];
   /** Connects again, if the change has replaced the caller's own credential. */
   readonly reconnect?: (() => QuorateClient) | undefined;
 }
@@ -52,9 +54,9 @@ export async function takeAway(
 
 /** Standard output stays as it is without the list, except for a new field in JSON and YAML. */
 export async function printWithRemains(session: Session, terminal: Terminal, outcome: Outcome): Promise<void> {
-  const { subjects, result, text, isPreview, yes, reconnect } = outcome;
+  const { subjects, result, text, isPreview, ending, yes, reconnect } = outcome;
   if (!session.format) session.printResult(result, text);
-  const listed = await fetchRemains(session, subjects);
+  const listed = await fetchRemains(session, subjects, ending);
   if (session.format) session.printResult({ ...result, remains: remainsJson(listed) }, text);
   else printRemains(session, listed, isPreview);
 

@@ -306,8 +306,9 @@ export class ConfigClient {
   }
 
   /**
-   * Permanently removes a namespace and everything in it, including documents that are not deleted. Requires the
-   * `admin` permission. If it fails partway, the error's `metadata.erased` is set, and another call finishes it.
+   * Permanently removes a namespace and everything in it, including documents that are not deleted, the grants inside
+   * it, and its name in webhook filters. Requires the `admin` permission. If it fails partway, the error's
+   * `metadata.erased` is set, and another call finishes it.
    * @throws QuorateError NAMESPACE_IN_USE, NAMESPACE_FROZEN
    */
   removeNamespace(namespace: string, options?: RemoveNamespaceOptions): Promise<NamespaceContents> {

@@ -11,6 +11,19 @@ import type { CallOptions } from '../options.js';
 export interface RemoveNamespaceOptions extends CallOptions {
   /** Runs the checks and returns the contents, without removing anything. */
   readonly dryRun?: boolean | undefined;
+  /** Leaves roles, tokens, workload rules and webhooks as they are. They then apply to the next owner of the name. */
+  readonly keepAccess?: boolean | undefined;
+}
+
+/** A record that loses a namespace. A token, workload rule or webhook that names nothing else is removed. */
+export interface RemovedAccess {
+  /** `grant` for a role, `token` for a token or workload rule, or `webhook`. */
+  readonly kind: string;
+  readonly name: string;
+  /** A token's user, or empty. */
+  readonly user: string;
+  /** Says what happens to the record, for people. */
+  readonly description: string;
 }
 
 /** The contents of a namespace before its removal. */
@@ -31,11 +44,19 @@ export interface NamespaceContents {
   readonly quotas: number;
   /** The directories of `quorate apply` that managed nothing else. Their records are removed too. */
   readonly directories: readonly string[];
+  /** The roles, tokens and webhooks that lose the namespace. Empty with `keepAccess`. */
+  readonly access: readonly RemovedAccess[];
 }
 
 const procedure = {
   method: configService.removeNamespace,
-  convert: ({ header: _header, more, ...contents }: RemoveNamespaceResponse) => ({ more, contents }),
+  convert: ({ header: _header, more, access, ...counts }: RemoveNamespaceResponse) => ({
+    more,
+    contents: {
+      ...counts,
+      access: access.map(({ kind, name, user, description }) => ({ kind, name, user, description })),
+    },
+  }),
 };
 
 export async function removeNamespace(
@@ -43,7 +64,11 @@ export async function removeNamespace(
   namespace: string,
   options: RemoveNamespaceOptions = {},
 ): Promise<NamespaceContents> {
-  const request = { namespace: text(namespace, 'namespace'), dryRun: flag(options.dryRun ?? false, 'dryRun') };
+  const request = {
+    namespace: text(namespace, 'namespace'),
+    dryRun: flag(options.dryRun ?? false, 'dryRun'),
+    keepAccess: flag(options.keepAccess ?? false, 'keepAccess'),
+  };
   // A request that fails over reports only what its first attempt has left, so the contents need a request of their own.
   const { contents } = await connection.unary(procedure, { ...request, dryRun: true }, options);
   if (request.dryRun) return contents;

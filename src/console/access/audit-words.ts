@@ -26,6 +26,7 @@ const descriptions: Readonly<Partial<Record<string, (entry: AuditEntry) => strin
   'auth rotate': () => 'rotated the session signing key',
   'token add': ({ name, detail }) => (detail ? `created rule ${name} for ${detail}` : `created token ${name}`),
   'token exchange': () => 'exchanged a JWT for a token',
+  'token narrow': ({ name, detail }) => `revoked ${detail} from token ${name}`,
   'token revoke': ({ name }) => `revoked token ${name}`,
   'issuer add': ({ name }) => `added issuer ${name}`,
   'issuer set': ({ name, detail }) => `changed issuer ${withDetail(name, detail)}`,

@@ -366,6 +366,8 @@ function authActions(change: AuthChange): readonly Action[] {
     }
     case 'revokeToken':
       return [on('token revoke', `${change.user}/${change.name}`)];
+    case 'narrowToken':
+      return grantActions('token narrow', `${change.user}/${change.name}`, change.grants);
     case 'deriveToken':
       return [{ action: 'token exchange' }];
     case 'addIssuer':

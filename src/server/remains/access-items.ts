@@ -4,10 +4,10 @@ import { NEVER_MS } from '../../base/auth/never.js';
 import { formatInstant } from '../../base/text/instant.js';
 import { visibleName } from '../../base/text/visible-name.js';
 import { wallNow } from '../../base/wall-clock.js';
-import { accessKeyNamespace } from '../../core/model/apollo-names.js';
-import { allNames, type Grant, type NamedGrant, need } from '../../core/model/grant.js';
+import { need } from '../../core/model/grant.js';
 import { grantText } from '../../core/model/grant-text.js';
 import type { Token } from '../../core/model/users.js';
+import { reachOf } from '../namespaces/grant-reach.js';
 import { authorsText, type Finder, type Found, type Search } from './finder.js';
 
 const adminOnly = [need.admin];
@@ -48,9 +48,9 @@ function creatorOf({ machine, removal }: Search, { user, rule, madeBy, createdAt
 }
 
 function namespaceOf(search: Search, { grants }: Token): Cause | undefined {
-  const naming = grants.filter((grant) => reachOf(search, grant));
+  const naming = grants.filter((grant) => reachOf(search.removal.namespaces, grant));
   if (!naming[0]) return undefined;
-  const isShared = grants.some((grant) => 'verb' in grant && reachOf(search, grant) !== 'only');
+  const isShared = grants.some((grant) => 'verb' in grant && reachOf(search.removal.namespaces, grant) !== 'only');
   return { text: `has the grant "${grantText(naming[0])}"`, isShared };
 }
 
@@ -58,7 +58,7 @@ export const grants: Finder = function* (search) {
   if (search.removal.namespaces.size === 0) return;
   for (const role of search.machine.auth.roles.all()) {
     for (const grant of role.grants) {
-      const reach = reachOf(search, grant);
+      const reach = reachOf(search.removal.namespaces, grant);
       if (!reach) continue;
       const [text, manual] = [grantText(grant), reach === 'wider'];
       const description = `role ${visibleName(role.name)} has the grant "${text}"${manual ? ', which also covers other namespaces' : ''}`;
@@ -67,23 +67,6 @@ export const grants: Finder = function* (search) {
     yield;
   }
 };
-
-/** Says whether a grant names a removed namespace. `lab*` does so and is wider, but `*` names no namespace. */
-function reachOf({ removal }: Search, grant: Grant): 'only' | 'wider' | undefined {
-  if ((grant.kind !== 'config' && grant.kind !== 'service') || grant.key === allNames.key) return undefined;
-  for (const namespace of removal.namespaces) {
-    const roots = grant.kind === 'config' ? ['', `${accessKeyNamespace}/`] : [''];
-    for (const root of roots) {
-      if (grant.key.startsWith(`${root}${namespace}/`)) return 'only';
-      if (grant.key.length > root.length && isPrefixOf(grant, root + namespace)) return 'wider';
-    }
-  }
-  return undefined;
-}
-
-function isPrefixOf({ key, end }: NamedGrant, name: string): boolean {
-  return end !== undefined && name.startsWith(key);
-}
 
 /** Whoever has set a password may still know it. */
 export const passwords: Finder = function* (search) {

@@ -38,6 +38,7 @@ const ofAuthChanges: Readonly<Record<AuthChange['action'], Decision>> = {
   revokeGrants: removes,
   deleteRole: removes,
   revokeToken: removes,
+  narrowToken: removes,
   deleteIssuer: removes,
   endSession: removes,
   rotateSigningKey: removes,

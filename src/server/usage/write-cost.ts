@@ -18,9 +18,9 @@ export function writeCostOf(command: Command): number {
       return 1;
     case 'putSchema':
       return command.text === undefined ? 0 : 1;
-    // A leaked token may be the cause of the load.
+    // A leaked token may be the cause of the load, and the removal of a namespace must not stop halfway.
     case 'changeAuth':
-      return command.change.action === 'revokeToken' ? 0 : 1;
+      return ['revokeToken', 'narrowToken', 'revokeGrants'].includes(command.change.action) ? 0 : 1;
     case 'txn':
       return command.ownsRecords ? costOfRecordTxn(command) : putsIn(command);
     case 'configPublish':

@@ -329,7 +329,7 @@ export const routes = {
   ),
   'DELETE /namespaces/{namespace}': route(
     'Permanently remove a namespace and everything in it',
-    { dryRun: flag },
+    { dryRun: flag, keepAccess: flag },
     Written.extend({
       ...NamespaceContents.shape,
       more: z.boolean().describe('The removal is not complete; repeat the request.'),

@@ -79,11 +79,11 @@ describe('removing a namespace', () => {
     expect(await services()).toEqual(['pr-1', 'pr-10']);
 
     const terminal = Object.assign(new FakeTerminal(), { interactive: true, typed: ['y'] });
-    expect((await site.quorate(remove, {}, terminal)).output).toBe(`removed ${contents}\n`);
-    expect(terminal.questions).toEqual([
-      expect.stringContaining(`Permanently remove ${contents}?`),
-      'End 1 item now? [y/N] ',
-    ]);
+    const subject = `${contents}, the grants inside it`;
+    expect((await site.quorate(remove, {}, terminal)).output).toBe(
+      `removed ${subject}\n  role user1 loses "config write pr-1/*"\n`,
+    );
+    expect(terminal.questions).toEqual([expect.stringContaining(`Permanently remove ${subject}?`)]);
     expect(storedKeys()).toEqual(before);
     expect(await services()).toEqual(['pr-10']);
     expect(await site.client.quotas.list()).toEqual([]);

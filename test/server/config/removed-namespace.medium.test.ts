@@ -31,6 +31,7 @@ describe('a later owner', () => {
     add('lab', 'old-canary', 1_000, { version: 'old-2' });
     await config.put('lab/app', 'old value', { comment: 'old comment' });
     await config.put('lab-2/app', 'kept');
+    member.userWith(...ownerOfLab);
     await config.schemas.put('lab/old-*', '{"description": "old schema"}');
     for (const _ of ['suspect', 'gone']) replica.advance(20_000);
     const { revision } = replica.machine;

@@ -43,6 +43,21 @@ it('extends a token without raising the auth revision, and creates it again afte
   expect((await site.admin.auth.tokens()).map(({ name }) => name)).toEqual(['pods', short.name]);
 });
 
+it('takes a removed namespace from a rule and its tokens, and revokes the rule with its last one', async () => {
+  const user = await trustPods(site, 'config read *');
+  const { auth, config } = site.admin;
+  Object.assign(site.api.replica, { members: site.api.replica.members.slice(0, 1) });
+  const [{ rule } = {}] = await auth.tokens({ user });
+  const grants = ['config read lab/*', 'config read prod/*'];
+  await auth.createRule('pods', present(rule, 'the rule exists'), { user, grants, replace: true });
+  const { secret } = await workload().exchangeJwt();
+  await config.removeNamespace('lab');
+  expect(await auth.tokens({ user })).toMatchObject([{ grants: [grants[1]] }, { grants: [grants[1]] }]);
+  expect(await reasonFor(secret)).toBe('ok');
+  await config.removeNamespace('prod');
+  expect([await reasonFor(secret), await reasonFor(site.issuer.sign(pod))]).toEqual(['INVALID_TOKEN', 'INVALID_TOKEN']);
+});
+
 it('names an expired rule whose workloads are still denied', async () => {
   const user = await trustPods(site);
   const [{ rule } = {}] = await site.admin.auth.tokens({ user });

@@ -32,6 +32,7 @@ export function namespaceCommand(terminal: Terminal): Command {
         'merge',
       ]),
     )
+    .option('--keep-access', 'with --remove, keep the grants, tokens and webhook filters that name it')
     .option('--dry-run', 'with --remove, show what would be removed')
     .option('-y, --yes', 'with --remove, skip the confirmation prompt; required without a terminal')
     .addHelpText(
@@ -40,8 +41,9 @@ export function namespaceCommand(terminal: Terminal): Command {
 Only administrators can change the settings. Existing documents are not affected.
 
 A removal also requires an administrator, and cannot be undone. It is rejected while the namespace has instances,
-consumers, an open release, a freeze, or layers that other namespaces use. It lists what remains, such as the
-grants and webhooks that name the namespace; with --yes, it ends none of them.
+consumers, an open release, a freeze, or layers that other namespaces use. It also removes the grants inside
+the namespace and its name from webhook filters, and any token, rule or webhook that names nothing else. Then it
+lists what remains, such as wider grants.
 
 Examples:
   quorate config namespace staging --check-syntax
@@ -50,10 +52,13 @@ Examples:
   quorate config namespace prod
   quorate config namespace pr-123 --remove`,
     )
-    .action((namespace: string, { remove, dryRun, yes, ...options }: Options, self: Command) => {
+    .action((namespace: string, { remove, dryRun, keepAccess, yes, ...options }: Options, self: Command) => {
       if (remove)
-        return withClient(self, terminal, (session) => removeNamespace(session, terminal, namespace, { dryRun, yes }));
+        return withClient(self, terminal, (session) =>
+          removeNamespace(session, terminal, namespace, { dryRun, keepAccess, yes }),
+        );
       if (dryRun || yes) throw new CommandError('--dry-run and --yes apply only to --remove', CommandExit.USAGE);
+      if (keepAccess) throw new CommandError('--keep-access applies only to --remove', CommandExit.USAGE);
       return withClient(self, terminal, async ({ client: { config }, printResult }) => {
         const { checkSyntax, ...changes } = options;
         const settings = await (hasOwnOptions(options)

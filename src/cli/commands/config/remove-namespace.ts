@@ -1,7 +1,7 @@
 import type { NamespaceContents } from '../../../client/index.js';
 import { confirmed } from '../../../terminal/auth/prompts.js';
 import { CommandError, CommandExit } from '../../../terminal/exit-codes.js';
-import { counted } from '../../../terminal/output/table.js';
+import { counted, escapeControls } from '../../../terminal/output/table.js';
 import type { Session } from '../../../terminal/session.js';
 import type { Terminal } from '../../../terminal/terminal.js';
 import { fetchRemains } from '../../remains/list.js';
@@ -9,6 +9,7 @@ import { printRemains, printWithRemains } from '../../remains/take-away.js';
 
 export interface RemovalOptions {
   readonly dryRun?: boolean;
+  readonly keepAccess?: boolean;
   readonly yes?: boolean;
 }
 
@@ -19,13 +20,14 @@ export async function removeNamespace(
   namespace: string,
   options: RemovalOptions,
 ): Promise<void> {
-  const { dryRun = false, yes } = options;
-  const remove = (dryRun: boolean) => session.client.config.removeNamespace(namespace, { dryRun });
+  const { dryRun = false, keepAccess, yes } = options;
+  const remove = (dryRun: boolean) => session.client.config.removeNamespace(namespace, { dryRun, keepAccess });
   const subjects = [{ namespace }];
   if (!dryRun && !yes) {
     const found = await remove(true);
     const subject = describe(namespace, found);
-    if (found.exists) printRemains(session, await fetchRemains(session, subjects), true);
+    for (const line of accessLines(found)) session.writeError(line);
+    if (found.exists) printRemains(session, await fetchRemains(session, subjects, found.access), true);
     if (found.exists && !(await confirmed(`Permanently remove ${subject}?`, session)))
       throw new CommandError(`this would permanently remove ${subject}: confirm with --yes`, CommandExit.USAGE);
   }
@@ -36,14 +38,27 @@ export async function removeNamespace(
     );
   const text = () =>
     contents.exists
-      ? `${dryRun ? 'would remove' : 'removed'} ${describe(namespace, contents)}`
+      ? [`${dryRun ? 'would remove' : 'removed'} ${describe(namespace, contents)}`, ...accessLines(contents)].join('\n')
       : `nothing is stored for namespace ${namespace}`;
   const result = { namespace, ...contents, dryRun };
-  await printWithRemains(session, terminal, { subjects, result, text, yes, isPreview: dryRun });
+  const ending = dryRun ? contents.access : [];
+  await printWithRemains(session, terminal, {
+    subjects,
+    result,
+    text,
+    yes: yes || keepAccess,
+    isPreview: dryRun,
+    ending,
+  });
+}
+
+function accessLines({ access }: NamespaceContents): string[] {
+  return access.map(({ description }) => escapeControls(`  ${description}`));
 }
 
 function describe(namespace: string, contents: NamespaceContents): string {
   const some = (count: number, noun: string, plural?: string) => count > 0 && counted(count, noun, plural);
+  const webhooks = contents.access.filter(({ kind }) => kind === 'webhook').length;
   const parts = [
     some(contents.documents, 'published document'),
     some(contents.deletedDocuments, 'deleted document'),
@@ -55,6 +70,8 @@ function describe(namespace: string, contents: NamespaceContents): string {
     some(contents.openProposals, 'open proposal'),
     some(contents.quotas, 'quota'),
     ...contents.directories.map((name) => `the record of directory ${name}`),
+    webhooks < contents.access.length && 'the grants inside it',
+    webhooks > 0 && `its name in ${counted(webhooks, 'webhook filter')}`,
   ].filter((each) => each !== false);
   return `namespace ${namespace}${parts.length > 0 ? ` with ${parts.join(', ')}` : ''}`;
 }

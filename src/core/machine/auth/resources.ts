@@ -37,6 +37,7 @@ export function resourcesOfChange(auth: AuthTable, change: AuthChange): Resource
     }
     case 'addToken':
     case 'revokeToken':
+    case 'narrowToken':
       return [tokenState(auth, change)];
     case 'addIssuer':
     case 'updateIssuer':

@@ -23,6 +23,7 @@ export interface NewToken extends Omit<Token, 'id' | 'createdAtMs' | 'madeBy' | 
   readonly readsSecrets?: true | undefined;
 }
 export type TokenName = Pick<Token, 'user' | 'name'>;
+export type TokenGrants = Pick<Token, 'user' | 'name' | 'grants'>;
 
 /** Adds a token or a rule, and deletes the expired tokens that are no longer needed. */
 export function addToken(parts: Parts, token: NewToken): ErrorResult | undefined {
@@ -114,8 +115,27 @@ export function announceExpiry({ auth, webhooks }: Parts, sha256: string): void 
 /** A name has two tokens if a deleted one has come back from a damaged disk. */
 export function revokeToken({ auth, level }: Parts, { user, name }: TokenName): ErrorResult | undefined {
   const tokens = auth.tokens.all((each) => each.user === user && each.name === name);
-  if (tokens.length === 0)
-    return failure('TOKEN_NOT_FOUND', message('tokenNotFound', shown(user), shown(name)), { user, name });
+  if (tokens.length === 0) return tokenNotFound({ user, name });
   for (const token of level >= replaySince.expiredCredentials ? tokens : tokens.slice(0, 1)) deleteToken(auth, token);
   return undefined;
+}
+
+/** Revokes some of a token's or rule's grants, and the token itself if none are left, since no grants means the default. */
+export function narrowToken({ auth }: Parts, { user, name, grants: lost }: TokenGrants): ErrorResult | undefined {
+  const tokens = auth.tokens.all((each) => each.user === user && each.name === name);
+  if (tokens.length === 0) return tokenNotFound({ user, name });
+  const texts = new Set(lost.map(grantText));
+  for (const token of tokens) {
+    const narrowed = { ...token, grants: token.grants.filter((grant) => !texts.has(grantText(grant))) };
+    if (narrowed.grants.length === 0) deleteToken(auth, token);
+    else {
+      auth.tokens.set(token.sha256, narrowed);
+      if (token.rule) updateDerivedTokens(auth, token, narrowed);
+    }
+  }
+  return undefined;
+}
+
+function tokenNotFound({ user, name }: TokenName): ErrorResult {
+  return failure('TOKEN_NOT_FOUND', message('tokenNotFound', shown(user), shown(name)), { user, name });
 }

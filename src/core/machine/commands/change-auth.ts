@@ -1,6 +1,7 @@
 /** The command that changes users, roles, tokens and issuers. */
 
 import { unreachable } from '../../../base/assert.js';
+import { since } from '../../../base/levels.js';
 import { need } from '../../model/grant.js';
 import { message } from '../../model/messages/message.js';
 import type { Token } from '../../model/users.js';
@@ -20,7 +21,15 @@ import { resourcesOfChange } from '../auth/resources.js';
 import { addGrants, addRole, deleteRole, type RoleGrants, revokeGrants } from '../auth/role-changes.js';
 import { type SsoLogin, syncSsoUser } from '../auth/sso-users.js';
 import type { AuthTable } from '../auth/table.js';
-import { addToken, announceExpiry, type NewToken, revokeToken, type TokenName } from '../auth/token-changes.js';
+import {
+  addToken,
+  announceExpiry,
+  type NewToken,
+  narrowToken,
+  revokeToken,
+  type TokenGrants,
+  type TokenName,
+} from '../auth/token-changes.js';
 import {
   addUser,
   deleteUser,
@@ -70,6 +79,8 @@ type AuthAction =
   | { readonly action: 'deleteRole'; readonly role: string }
   | ({ readonly action: 'addToken' } & NewToken)
   | ({ readonly action: 'revokeToken' } & TokenName)
+  /** `grants` are those that the token loses. */
+  | ({ readonly action: 'narrowToken' } & TokenGrants)
   | ({ readonly action: 'deriveToken' } & TokenDerivation)
   /** A member sends it in its own name, when it sees a token in use that will soon expire. */
   | { readonly action: 'announceExpiry'; readonly sha256: string }
@@ -92,6 +103,7 @@ export interface ChangeAuthCommand {
 const grantsNothing: ReadonlySet<AuthChange['action']> = new Set([
   'deriveToken',
   'revokeToken',
+  'narrowToken',
   'announceExpiry',
   'setIssuerKeys',
   'endSession',
@@ -100,6 +112,7 @@ const grantsNothing: ReadonlySet<AuthChange['action']> = new Set([
 export const changeAuth: CommandType<'changeAuth', ChangeAuthCommand> = {
   toMessage: ({ change }) => ({ json: JSON.stringify(change) }),
   fromMessage: ({ json }) => ({ kind: 'changeAuth', change: JSON.parse(json) as AuthChange }),
+  level: ({ change }) => (change.action === 'narrowToken' ? since.tokenNarrowing : undefined),
   /** Users manage their own password and tokens. A token may not, or it could extend its own access past its expiry. */
   missingPermission(permissions, { change }, { auth }, principal) {
     if (change.action === 'deriveToken' && change.parent === principal) return undefined;
@@ -140,14 +153,10 @@ export const changeAuth: CommandType<'changeAuth', ChangeAuthCommand> = {
   growth: ({ auth }, { change }) => ({ kind: 'none', bytes: 0, surcharge: surchargeOfChange(auth, change) }),
 };
 
-/**
- * The feature level that each verb requires. A member that does not know a verb would deny writes that other members
- * apply.
- */
 /** Returns the tokens that the change might revoke. Other changes delete only expired or outdated ones. */
 function tokensAtStake({ tokens }: AuthTable, change: AuthChange): Token[] {
   if (change.action === 'deleteIssuer') return tokens.all(({ derived }) => derived !== undefined);
-  const revokes = change.action === 'revokeToken' || change.action === 'deleteUser';
+  const revokes = change.action === 'revokeToken' || change.action === 'narrowToken' || change.action === 'deleteUser';
   return revokes ? tokens.all(({ user }) => user === change.user) : [];
 }
 
@@ -220,6 +229,8 @@ function applyChange(parts: Parts, change: AuthChange): ErrorResult | undefined 
       return addToken(parts, change);
     case 'revokeToken':
       return revokeToken(parts, change);
+    case 'narrowToken':
+      return narrowToken(parts, change);
     case 'announceExpiry':
       announceExpiry(parts, change.sha256);
       return undefined;

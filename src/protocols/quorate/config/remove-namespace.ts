@@ -7,13 +7,13 @@ import { removeNamespace } from '../../../server/namespaces/remove.js';
 import type { RemoveNamespaceRequest, RemoveNamespaceResponseIn } from '../../../wire/proto/gen/quorate.js';
 
 export function onRemoveNamespace(
-  { namespace, dryRun }: RemoveNamespaceRequest,
+  { namespace, dryRun, keepAccess }: RemoveNamespaceRequest,
   call: UnaryCall<RemoveNamespaceResponseIn>,
 ): void {
   checkNamespace(namespace);
   call.require(need.admin);
   runAsync(call, async () => {
-    const removed = await removeNamespace(call, namespace, dryRun);
+    const removed = await removeNamespace(call, namespace, { dryRun, keepAccess });
     call.reply({ header: headerOf(call.replica, call.revision), ...removed });
   });
 }

@@ -57,6 +57,10 @@ const authChanges: { readonly [A in Action]: (s: Scene) => AuthChange & { readon
     rule: s.maybe(s.machine.auth.issuers.size > 0 ? 0.8 : 0, { issuer, conditions: [{ claim: '/sub', value: 'job' }] }),
   }),
   revokeToken: (s) => ({ action: 'revokeToken', user: 'ann', name: s.one('t', 'u') }),
+  narrowToken(s) {
+    const { user = 'ann', name = 't', grants = [] } = s.among(s.machine.auth.tokens.all()) ?? {};
+    return { action: 'narrowToken', user, name, grants: grants.slice(s.one(0, 1, 3)) };
+  },
   announceExpiry: (s) => ({ action: 'announceExpiry', sha256: s.among(s.machine.auth.tokens.all())?.sha256 ?? '' }),
   deriveToken: (s) => ({
     action: 'deriveToken',
