@@ -48,6 +48,7 @@ import { divergedError, unrecoverable } from '../storage/lost-data.js';
 import { lastRunOf, markOutdated, notRestoredError } from '../storage/outdated.js';
 import { type Api, assembleApi } from './api.js';
 import { DiskSurvey } from './disk-survey.js';
+import { enableAuthCommand } from './first-root.js';
 import { HistoryAlarm, summaryOf } from './history-alarm.js';
 import { MemoryMonitor } from './memory-monitor.js';
 import type { StartupState } from './open-member.js';
@@ -57,6 +58,7 @@ import { boundAddress } from './settings/listening.js';
 import type { MemoryBudget } from './settings/memory-budget.js';
 import type { MemberSettings, Settings } from './settings/settings.js';
 import { auditDirectoryOf, membersOnHostOf } from './settings/settings.js';
+import { startsClosed } from './settings/starts-closed.js';
 import { stateAge } from './state-age.js';
 
 /** How long a stopping leader waits for the leadership transfer. */
@@ -222,6 +224,7 @@ async function openReplica(
     identity,
     members,
     bootstraps,
+    enableAuth: startsClosed(settings) ? () => enableAuthCommand(settings) : undefined,
     isLocalCluster: isSupervised(),
     incarnation: stored.incarnation,
     store,

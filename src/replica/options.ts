@@ -1,8 +1,10 @@
 /** The dependencies of a replica, supplied by the member process (member.ts) or by the simulator. */
+
 import type { Log } from '../base/log.js';
 import type { Random } from '../base/random.js';
 import type { Cpu } from '../base/system/cpu.js';
 import type { BoundsAt } from '../core/machine/bounds.js';
+import type { Command } from '../core/machine/commands/all.js';
 import type { Identity, Store, StoredState } from '../storage/store.js';
 import type { ReplicaBounds } from './bounds.js';
 import type { DiskSettings } from './monitor/disk-thresholds.js';
@@ -30,6 +32,11 @@ export interface ReplicaOptions {
   readonly members: readonly MemberInfo[];
   /** Whether `members` are the initial voters of a new cluster. False for a joining member. */
   readonly bootstraps?: boolean;
+  /**
+   * Set if a new cluster must start with authentication enabled (membership/founding.ts). Returns the command for that.
+   * @throws FatalError if root's password is unknown
+   */
+  readonly enableAuth?: (() => Command) | undefined;
   /**
    * True if one parent process starts all members, so that a sole member can campaign at once. Otherwise it waits for its
    * election timer, because its data may be lost or outdated, and members that it does not know of need time to connect.

@@ -130,6 +130,7 @@ export class MemberReplica implements Replica {
     const { consensus, consistencyCheck, peers, monitors, leaderChanges, writes } = this.components;
     // The cached status can be a turn behind, and a deposed leader must not send queries in its successor's term.
     consistencyCheck.tick(consensus.status.role === 'leader' && consensus.raft.status().role === 'leader');
+    if (!monitors.isPaused) peers.founding.tick(consensus.raft, this.machine);
     peers.upgrade.run(consensus.raft, this.machine, now);
     if (!monitors.isPaused) consensus.checkRecovery(now);
     leaderChanges.failIfAlone();
@@ -193,6 +194,7 @@ export class MemberReplica implements Replica {
   }
 
   readBarrierAtAnyLevel(deadlineMs: number, done: ReadCallback): RequestHandle {
+    if (this.awaitsRoot) return this.readBarrier(deadlineMs, done);
     return this.components.reads.barrierAtAnyLevel(deadlineMs, done);
   }
 
@@ -260,7 +262,11 @@ export class MemberReplica implements Replica {
   }
 
   get isEmpty(): boolean {
-    return this.machine.appliedIndex === 0;
+    return this.machine.appliedIndex === 0 || this.awaitsRoot;
+  }
+
+  private get awaitsRoot(): boolean {
+    return this.components.peers.founding.isPending(this.machine);
   }
 
   get isBelowMinLevel(): boolean {

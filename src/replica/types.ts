@@ -204,7 +204,10 @@ export interface Replica {
   /** Called when users or permissions may have changed, before watches receive any later change. */
   readonly permissionListeners: Set<() => void>;
   readonly znodeListeners: Set<ZnodeListener>;
-  /** True until this member has applied an entry. It cannot tell a new cluster from one whose data it has lost. */
+  /**
+   * True until this member has applied an entry. It cannot tell a new cluster from one whose data it has lost. In a
+   * cluster that starts with authentication enabled, true until root exists.
+   */
   readonly isEmpty?: boolean;
   /** While an empty member waits for peers that may have data, a message that names them and the ways forward. */
   readonly bootstrapWait?: string | undefined;

@@ -5,15 +5,8 @@ import { kvService } from '../../src/wire/proto/gen/etcd.js';
 import { Consistency } from '../../src/wire/proto/gen/quorate/v1/Consistency.js';
 import { configService, registryService } from '../../src/wire/proto/gen/quorate.js';
 import { type Api, ApiClient } from '../server/api-client.js';
-import { apolloRows } from '../server/auth/table/apollo-rows.js';
-import { consulRows } from '../server/auth/table/consul-rows.js';
-import { etcdRows } from '../server/auth/table/etcd-rows.js';
-import { eurekaRows } from '../server/auth/table/eureka-rows.js';
-import { httpRows } from '../server/auth/table/http-rows.js';
-import { nacosRows } from '../server/auth/table/nacos-rows.js';
-import { nativeRows } from '../server/auth/table/native-rows.js';
+import { allRows } from '../server/auth/table/all-rows.js';
 import { grpc, http, type Row, type World } from '../server/auth/table/row.js';
-import { xdsRows } from '../server/auth/table/xds-rows.js';
 import { TestCluster } from '../support/cluster.js';
 import { quorate } from '../support/command.js';
 import { until } from '../support/until.js';
@@ -92,8 +85,7 @@ it('fails stale reads', async () => {
 });
 
 it('fails every request for data, in every protocol', async () => {
-  const rows = [nativeRows, httpRows, etcdRows, consulRows, eurekaRows, nacosRows, apolloRows, xdsRows].flat();
-  const forData = rows.filter(({ needs, route }) => needs !== 'nothing' && !local.some((each) => each.test(route)));
+  const forData = allRows.filter(({ needs, route }) => needs !== 'nothing' && !local.some((each) => each.test(route)));
   expect(await answered(forData)).toEqual([]);
 });
 

@@ -89,6 +89,8 @@ export class TestMember {
   knownLevel: number;
   /** The memory quota, effective from the next start. */
   quotaBytes: number | undefined;
+  /** See ReplicaOptions.enableAuth. Effective from the next start. */
+  enableAuth: (() => Command) | undefined;
   /** The error of the wall clock. */
   clockAheadMs = 0;
   /** What the operating system reports, effective from the next start. */
@@ -146,6 +148,7 @@ export class TestMember {
         identity,
         members: infos,
         ...(!bootstraps && { bootstraps }),
+        enableAuth: this.enableAuth,
         incarnation: stored.incarnation,
         store,
         stored,

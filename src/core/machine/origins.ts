@@ -12,6 +12,10 @@ export class OriginTable {
 
   constructor(private readonly journal: Journal) {}
 
+  get isEmpty(): boolean {
+    return this.origins.size === 0;
+  }
+
   get(member: MemberId): OriginState | undefined {
     return this.origins.get(member);
   }

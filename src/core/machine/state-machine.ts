@@ -741,6 +741,10 @@ export class StateMachine {
     return this.compaction.cursor !== undefined;
   }
 
+  get hasHadCommands(): boolean {
+    return !this.origins.isEmpty;
+  }
+
   originState(member: MemberId): OriginState | undefined {
     return this.origins.get(member);
   }

@@ -53,12 +53,12 @@ export function joinSettings(newcomer: JoinOptions): Settings {
     ...base?.tls,
     ...(joinFile !== undefined && { credentialsOf: () => credentialsOfJoinFile(joinFile) }),
   };
-  if (!base) return { ...own, tls };
+  if (!base) return { ...own, tls, joinFile };
   const members = own.members.map((member) => ({
     ...member,
     dataDirectory: newcomer.data === undefined ? path.join(base.directory, name) : member.dataDirectory,
   }));
   const { clusterName, clusterId } = own;
   const { notes } = newcomer.data === undefined ? base : own;
-  return { ...base, clusterName, clusterId, members, insecure, tls, notes };
+  return { ...base, clusterName, clusterId, members, insecure, tls, notes, joinFile };
 }

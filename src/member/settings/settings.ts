@@ -53,6 +53,8 @@ export interface SnapshotSettings {
 export interface Settings {
   /** Absolute path of the file. */
   readonly file: string;
+  /** Set for a member that was started with a join file. */
+  readonly joinFile?: string | undefined;
   readonly clusterName: string;
   readonly clusterId: ClusterId;
   /** Absolute path of the directory that holds the data directories. */

@@ -117,7 +117,9 @@ const hashNeed = need.snapshot;
  */
 function onHash(_request: HashRequest, call: UnaryCall<HashResponseIn>): void {
   call.require(hashNeed);
-  hashed(call, call.revision, (hash) => ({ header: etcdHeader(call.replica, call.revision), hash }));
+  call.readAt(staleRead, () =>
+    hashed(call, call.revision, (hash) => ({ header: etcdHeader(call.replica, call.revision), hash })),
+  );
 }
 
 function onHashKv({ revision }: HashKVRequest, call: UnaryCall<HashKVResponseIn>): void {

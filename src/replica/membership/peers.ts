@@ -20,6 +20,7 @@ import {
   encodeRequest,
   encodeResponse,
 } from './change-request.js';
+import { Founding } from './founding.js';
 import { Members } from './members.js';
 import { type AppliedMembership, PendingChanges } from './pending-changes.js';
 import { LevelUpgrade } from './upgrade.js';
@@ -29,6 +30,7 @@ export class Peers {
   private readonly changes: PendingChanges;
   /** Tracks the members' supported feature levels and upgrades the cluster. */
   readonly upgrade: LevelUpgrade;
+  readonly founding: Founding;
 
   constructor(
     private readonly options: ReplicaOptions,
@@ -38,7 +40,8 @@ export class Peers {
     this.members = new Members(identity.memberId, stored.machine?.membership, members, bootstraps !== false);
     this.members.setEffective(effective);
     this.changes = new PendingChanges(electionMsOf(options));
-    this.upgrade = new LevelUpgrade(options, (id) => this.nameOf(id));
+    this.founding = new Founding(options, () => this.applied);
+    this.upgrade = new LevelUpgrade(options, this.founding, (id) => this.nameOf(id));
   }
 
   get list(): readonly MemberInfo[] {

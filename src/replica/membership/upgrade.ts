@@ -16,6 +16,7 @@ import { replicaBounds } from '../bounds.js';
 import type { ReplicaOptions } from '../options.js';
 import type { PeerStatus } from '../transport/transport.js';
 import type { ChangeResponse } from './change-request.js';
+import type { Founding } from './founding.js';
 
 type Version = Pick<PeerStatus, 'maxLevel' | 'format'>;
 
@@ -42,6 +43,7 @@ export class LevelUpgrade {
 
   constructor(
     private readonly options: ReplicaOptions,
+    private readonly founding: Pick<Founding, 'isPending'>,
     private readonly nameOf: (member: MemberId) => string | undefined,
   ) {
     const { minLevel = MIN_LEVEL, knownLevel = KNOWN_LEVEL, bounds = replicaBounds } = options;
@@ -90,7 +92,7 @@ export class LevelUpgrade {
   /** Checks whether the level can be raised. Called on ticks and when a peer connects. */
   run(raft: Raft, machine: StateMachine, now: number): void {
     const due = machine.level < this.ownLevel ? this.dueLevel(raft, now) : 0;
-    if (this.inLog === 0) return;
+    if (this.inLog === 0 || this.founding.isPending(machine)) return;
     if (due > this.inLog) this.raise(raft, machine, due);
     else if (!this.isEraInLog) this.append(raft, this.inLog);
   }
@@ -111,6 +113,7 @@ export class LevelUpgrade {
     const reason = this.blockers(allMembers(membership), level);
     if (reason !== undefined) return { refused: 'levelNotKnown', why: reason, index: 0 };
     if (role !== 'leader') return { refused: 'notLeader', why: 'this member is not the leader', index: 0 };
+    if (this.founding.isPending(machine)) return { refused: 'notLeader', why: 'the cluster is starting', index: 0 };
     if (level <= this.inLog) return { refused: undefined, why: '', index: lastIndex };
     const index = this.raise(raft, machine, level);
     if (index !== undefined) return { refused: undefined, why: '', index };

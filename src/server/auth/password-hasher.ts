@@ -20,6 +20,11 @@ const program = `
     parentPort.postMessage(scryptSync(password, salt, 32, { N, r: 8, p: 1, maxmem: 2048 * N })));
 `;
 
+/** Returns true for a result of PasswordHasher.hash() whose cost a member can afford. */
+export function isPasswordHash(text: string): boolean {
+  return /^scrypt\$(?:[1-9]|1[0-7])\$[\w-]{22}\$[\w-]{43}$/.test(text);
+}
+
 /** Runs scrypt serially on a dedicated worker thread. In the libuv thread pool it would delay LevelDB's fsyncs. */
 export class PasswordHasher {
   /** Hashes computed since startup. */

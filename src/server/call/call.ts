@@ -93,8 +93,9 @@ export abstract class Call<Res> extends Access implements OpenCall, CloseListene
   ifAllowed(need: RequiredPermission, step: () => void): void {
     this.require(need);
     // A follower may not know yet that authentication is enabled, and the leader trusts the requests that followers
-    // forward.
-    if (this.machine.auth.enabled || this.replica.status().role !== 'leader') this.readAt(undefined, step);
+    // forward. A new cluster's leader may be about to enable it.
+    const { machine, replica } = this;
+    if (machine.auth.enabled || replica.isEmpty || replica.status().role !== 'leader') this.readAt(undefined, step);
     else step();
   }
 

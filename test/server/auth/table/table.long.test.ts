@@ -16,27 +16,9 @@ import { streamPath, unaryPath } from '../../../../src/protocols/nacos/payload.j
 import { RpcRouter } from '../../../../src/protocols/nacos/rpc-router.js';
 import { HttpServer } from '../../../../src/server/http/http-server.js';
 import { until } from '../../../support/until.js';
-import { apolloRows } from './apollo-rows.js';
-import { consulRows } from './consul-rows.js';
-import { etcdRows } from './etcd-rows.js';
-import { eurekaRows } from './eureka-rows.js';
-import { httpRows } from './http-rows.js';
-import { nacosRows } from './nacos-rows.js';
-import { nativeRows } from './native-rows.js';
+import { allRows } from './all-rows.js';
 import type { Exchange, Row } from './row.js';
 import { newWorld } from './world.js';
-import { xdsRows } from './xds-rows.js';
-
-const rows = [
-  ...nativeRows,
-  ...httpRows,
-  ...etcdRows,
-  ...consulRows,
-  ...eurekaRows,
-  ...nacosRows,
-  ...apolloRows,
-  ...xdsRows,
-];
 
 let world: Awaited<ReturnType<typeof newWorld>>;
 const exchanges: Exchange[] = [];
@@ -116,10 +98,10 @@ it('has a row for every method and route, and no extra rows', async () => {
       ),
     ),
   ];
-  expect(new Set(rows.map(({ route }) => route))).toEqual(new Set(served));
+  expect(new Set(allRows.map(({ route }) => route))).toEqual(new Set(served));
 });
 
-const cases = rows.flatMap((row, at) =>
+const cases = allRows.flatMap((row, at) =>
   (['session', 'JWT', 'single sign-on'] as const)
     .filter((_kind, turn) => process.env.ALL_CREDENTIALS || row.usesXds || at % 3 === turn)
     .map((kind) => [[row.route, row.variant].join(' ').trim(), String(row.needs), kind, row] as const),
