@@ -27,10 +27,11 @@ type routeKey struct{}
 func newDirectTransport(tlsConfig func() *tls.Config) *http.Transport {
 	return &http.Transport{
 		DialContext: func(ctx context.Context, _, address string) (net.Conn, error) {
-			return dialMember(ctx, address, nil)
+			return dialPlain(ctx, address)
 		},
 		DialTLSContext: func(ctx context.Context, _, address string) (net.Conn, error) {
-			return dialMember(ctx, address, tlsConfig())
+			// A nil config would mean plain text.
+			return dialMember(ctx, address, cmp.Or(tlsConfig(), &tls.Config{}))
 		},
 		MaxIdleConnsPerHost: 1,
 		DisableCompression:  true,

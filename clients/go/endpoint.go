@@ -58,10 +58,13 @@ func (e *endpoint) known() []netip.Addr {
 
 // isLocal reports whether the endpoint is known to lead to this host's loopback interface.
 func (e *endpoint) isLocal() bool {
-	isLocal := func(ip netip.Addr) bool { return ip.IsLoopback() || ip.IsUnspecified() }
-	host := e.url.Hostname()
-	return host == "" || isLoopback(host) || isLocal(ipOf(host)) || slices.ContainsFunc(e.known(), isLocal)
+	return isLocalHost(e.url.Hostname()) || slices.ContainsFunc(e.known(), isLocalIP)
 }
+
+// isLocalHost looks up no name.
+func isLocalHost(host string) bool { return host == "" || isLoopback(host) || isLocalIP(ipOf(host)) }
+
+func isLocalIP(ip netip.Addr) bool { return ip.IsLoopback() || ip.IsUnspecified() }
 
 // skip moves on to the next address, unless another request already has.
 func (e *endpoint) skip(failed netip.Addr) {

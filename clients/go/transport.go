@@ -79,7 +79,8 @@ func newTransport(config Config) (*transport, error) {
 		return nil, errors.New("specify a token or a token file, not both")
 	}
 	scheme := "http://"
-	if config.TLS != nil || os.Getenv("QUORATE_CACERT") != "" || strings.Contains(strings.Join(config.Endpoints, ","), "https://") {
+	hasHTTPS := strings.Contains(strings.ToLower(strings.Join(config.Endpoints, ",")), "https://")
+	if config.TLS != nil || os.Getenv("QUORATE_CACERT") != "" || hasHTTPS {
 		scheme = "https://"
 	}
 	tlsConfig := func() *tls.Config { return config.TLS }
@@ -111,6 +112,8 @@ func newChannel(config Config, tlsConfig func() *tls.Config) *channel {
 	c := &channel{http: config.Transport, turn: make(chan struct{}, 1), onFailover: func(member) {}, stale: map[member]bool{}}
 	if c.member.Store(member{}); c.http == nil {
 		c.http = newDirectTransport(tlsConfig)
+	} else {
+		c.http = &probingTransport{inner: c.http}
 	}
 	return c
 }
@@ -295,7 +298,7 @@ func (t *transport) exchange(ctx context.Context, via *channel, to member, r req
 	if token := t.token.Load().(string); token != "" {
 		req.Header.Set("Authorization", "Bearer "+token)
 	}
-	req = routed(req, endpoint, to.address)
+	req = routed(withProbe(req), endpoint, to.address)
 	via.spares.start(via.http, to, req)
 	res, err := via.http.RoundTrip(req)
 	if err != nil {

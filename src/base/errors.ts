@@ -794,3 +794,6 @@ export const ExitCode = {
   DISK: 74,
 } as const;
 export type ExitCode = (typeof ExitCode)[keyof typeof ExitCode];
+
+/** Part of the message with which a member rejects a connection without TLS. gRPC clients have no other sign of that. */
+export const plainTextRejection = 'does not use TLS';

@@ -35,6 +35,7 @@ import { parseEndpoint, parseEndpoints, wantTls } from './endpoint-list.js';
 import { Failback } from './failback.js';
 import { opaque } from './opaque.js';
 import { Pacer } from './pacer.js';
+import { isBeyondLoopback } from './plain-text.js';
 import { Rebalancer } from './rebalancer.js';
 import { Reconnector } from './reconnector.js';
 import { encodeRequest } from './request.js';
@@ -126,6 +127,7 @@ export class Connection {
     this.pacer = opaque(new Pacer(fullTuning.acknowledgeMs));
     const host: RingHost = {
       open: (address, arrange) => open(address, tls, fullTuning, arrange),
+      isExposed: (address) => tls === undefined && isBeyondLoopback(address),
       onMembershipChange: () => this.refreshMembers(),
       onExcess: () => rebalances && this.rebalancer.onExcess(),
       onFailover: () => this.failback.start(),

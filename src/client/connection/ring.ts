@@ -21,6 +21,8 @@ export interface RpcResponse {
 
 export interface RingHost {
   open(address: string, arrange?: Arrange): Transport;
+  /** Whether the connections to an address use no TLS, and may leave this host. */
+  isExposed(address: string): boolean;
   /** Called when a response shows that the membership has changed. */
   onMembershipChange(): void;
   /** Called when a response shows that its member has more than its share of the clients. */
@@ -215,7 +217,10 @@ export class Ring {
 
   private configure(address: string): void {
     const add = (slot: number): void => {
-      const open = () => this.host.open(address, name.arrangeFor(slot));
+      const open = (): Transport => {
+        const transport = this.host.open(address, name.arrangeFor(slot));
+        return this.host.isExposed(address) ? new VerifiedTransport(transport, true) : transport;
+      };
       this.endpoints.push(new Endpoint(address, this.endpoints.length, open));
     };
     const name = new NameAddresses(add);
@@ -224,7 +229,7 @@ export class Ring {
 
   private learned(address: string): Endpoint {
     const open = () =>
-      new VerifiedTransport(this.host.open(address), {
+      new VerifiedTransport(this.host.open(address), this.host.isExposed(address), {
         cluster: this.cluster,
         onVerdict: (verdict, shown) => this.onVerdict(endpoint, verdict, shown),
       });

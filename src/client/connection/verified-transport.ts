@@ -1,11 +1,13 @@
 /**
- * The transport to a learned address. Each new connection gets only an anonymous probe until it has shown the client's
- * cluster, because another process may have taken the address since the last one.
+ * A transport whose new connections must first respond to an anonymous probe, because another process may have taken the
+ * address since the last one. A learned address gets nothing else until it has shown the client's cluster. One that is
+ * reached in plain text (plain-text.ts) gets no credentials until it has shown that it does not require TLS.
  */
 import { setLongTimeout } from '../../base/async/timers.js';
+import { plainTextRejection } from '../../base/errors.js';
 import { localStatus, type SentMetadata } from '../../net/grpc/call-headers.js';
-import { CANCELLED, DEADLINE_EXCEEDED, UNAVAILABLE } from '../../net/grpc/status.js';
-import { clusterService } from '../../wire/proto/gen/quorate.js';
+import { CANCELLED, DEADLINE_EXCEEDED, INTERNAL, UNAVAILABLE } from '../../net/grpc/status.js';
+import { authService, clusterService } from '../../wire/proto/gen/quorate.js';
 import type { Method } from '../../wire/proto/schema.js';
 import { type CallFailure, failureOf } from '../errors.js';
 import { DeferredStream } from './deferred-stream.js';
@@ -26,6 +28,8 @@ interface Probe {
   readonly call: Cancellable;
 }
 
+const authPaths = new Set(Object.values(authService).map(({ path }) => path));
+
 export class VerifiedTransport implements Transport {
   private shown: { readonly connection: unknown; readonly cluster: string } | undefined;
   /** The probes in flight, for calls that are pinned and for those that are not. */
@@ -33,7 +37,10 @@ export class VerifiedTransport implements Transport {
 
   constructor(
     private readonly inner: Transport,
-    private readonly verifier: Verifier,
+    /** True if the connections use no TLS, and may leave this host. */
+    private readonly isExposed: boolean,
+    /** Undefined for a configured address. */
+    private readonly verifier?: Verifier,
   ) {}
 
   get connection(): unknown {
@@ -53,7 +60,7 @@ export class VerifiedTransport implements Transport {
     isPinned = false,
   ): UnaryCall {
     const send = () => this.inner.unary(method, request, metadata, deadline, done, isPinned);
-    if (this.isVerified) return send();
+    if (this.maySend(method, metadata)) return send();
     const giveUp = (failure: CallFailure): void => {
       call = undefined;
       timer?.cancel();
@@ -85,14 +92,16 @@ export class VerifiedTransport implements Transport {
     metadata: SentMetadata,
     isPinned?: boolean,
   ): ResponseStream<Res> {
-    return this.stream(() => this.inner.serverStream(method, request, metadata, isPinned));
+    const open = () => this.inner.serverStream(method, request, metadata, isPinned);
+    return this.maySend(method, metadata) ? open() : this.deferred(open, isPinned);
   }
 
   duplexStream<Req extends object, Res extends object>(
     method: Method<Req, object, object, Res>,
     metadata: SentMetadata,
   ): DuplexStream<Req, Res> {
-    return this.stream<Req, Res, DuplexStream<Req, Res>>(() => this.inner.duplexStream(method, metadata));
+    const open = () => this.inner.duplexStream(method, metadata);
+    return this.maySend(method, metadata) ? open() : this.deferred<Req, Res>(open);
   }
 
   /** Probes the address without a call. */
@@ -110,17 +119,21 @@ export class VerifiedTransport implements Transport {
     this.inner.close();
   }
 
-  private get isVerified(): boolean {
-    const { shown, verifier } = this;
-    if (verifier.cluster.isEmpty) return true;
-    if (shown?.connection === undefined || shown.connection !== this.inner.connection) return false;
-    return verifier.cluster.verdictOn(shown.cluster) === 'same';
+  /** Undefined if any cluster will do. */
+  private get judge(): Verifier | undefined {
+    return this.verifier?.cluster.isEmpty ? undefined : this.verifier;
   }
 
-  private stream<Req, Res, Opened extends ResponseStream<Res>>(open: () => Opened): Opened | DeferredStream<Req, Res> {
-    if (this.isVerified) return open();
+  private maySend({ path }: { readonly path: string }, metadata: SentMetadata): boolean {
+    const { shown, judge } = this;
+    if (!judge && !(this.isExposed && hasCredentials(path, metadata))) return true;
+    if (shown?.connection === undefined || shown.connection !== this.inner.connection) return false;
+    return !judge || judge.cluster.verdictOn(shown.cluster) === 'same';
+  }
+
+  private deferred<Req, Res>(open: () => ResponseStream<Res>, isPinned = false): DeferredStream<Req, Res> {
     const stream = new DeferredStream<Req, Res>();
-    stream.waitFor(this.verify(false, (failure) => (failure ? stream.fail(failure) : stream.start(open()))));
+    stream.waitFor(this.verify(isPinned, (failure) => (failure ? stream.fail(failure) : stream.start(open()))));
     return stream;
   }
 
@@ -137,7 +150,7 @@ export class VerifiedTransport implements Transport {
   }
 
   private startProbe(isPinned: boolean): Probe {
-    const { inner, verifier } = this;
+    const { inner } = this;
     const waiters = new Set<Waiter>();
     const finish: Waiter = (failure, isUnknown) => {
       for (const waiter of waiters) waiter(failure, isUnknown);
@@ -145,18 +158,19 @@ export class VerifiedTransport implements Transport {
     const call = identify(inner, { deadline: Number.POSITIVE_INFINITY, isPinned }, (failure, header) => {
       if (this.probes.get(isPinned)?.waiters !== waiters) return;
       this.probes.delete(isPinned);
-      if (failure) {
+      const { judge } = this;
+      if (failure && (judge || !showsPlainText(failure))) {
         const { code, details, metadata } = failure;
         const { reason } = failureOf(failure, '').error;
         const isUnknown = reason === 'MEMBER_STARTING' || reason === 'MEMBER_DIFFERS';
-        // Whatever an unverified server says, a call that is not pinned continues on another member.
-        finish(isPinned ? { code, details, metadata, isUnsent: true } : unsent(UNAVAILABLE, details), isUnknown);
+        // Whatever a learned address says, a call that is not pinned continues on another member.
+        finish(isPinned || !judge ? { code, details, metadata, isUnsent: true } : unsent(UNAVAILABLE, details), isUnknown);
         return;
       }
       const cluster = header ? clusterOf(header) : '';
-      const verdict = verifier.cluster.verdictOn(cluster);
+      const verdict = judge?.cluster.verdictOn(cluster) ?? 'same';
       this.shown = { connection: inner.connection, cluster };
-      verifier.onVerdict(verdict, cluster);
+      judge?.onVerdict(verdict, cluster);
       if (verdict === 'same') finish(undefined, false);
       else if (verdict === 'other') finish(unsent(UNAVAILABLE, otherClusterText), false);
       else finish(unsent(UNAVAILABLE, "the member does not have the cluster's data"), true);
@@ -165,6 +179,18 @@ export class VerifiedTransport implements Transport {
     this.probes.set(isPinned, probe);
     return probe;
   }
+}
+
+/** The requests of AuthService may hold a password or a JWT, except for the probe's. */
+function hasCredentials(path: string, metadata: SentMetadata): boolean {
+  return 'authorization' in metadata || (path !== authService.logout.path && authPaths.has(path));
+}
+
+/** Whether a probe's failure is a response, and not the rejection of plain text. Transports report INTERNAL too. */
+function showsPlainText(failure: CallFailure): boolean {
+  const { reason } = failureOf(failure, '').error;
+  const mayBeLocal = reason === 'UNREACHABLE' || (reason === 'UNKNOWN' && failure.code === INTERNAL);
+  return !mayBeLocal && !failure.details.includes(plainTextRejection);
 }
 
 function unsent(code: number, details: string): CallFailure {

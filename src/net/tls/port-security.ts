@@ -5,6 +5,7 @@
 import type { X509Certificate } from 'node:crypto';
 import type { Socket } from 'node:net';
 import { createServer, type Server, type TLSSocket } from 'node:tls';
+import { plainTextRejection } from '../../base/errors.js';
 import type { Log } from '../../base/log.js';
 import { ThrottledLog } from '../../base/throttled-log.js';
 import type { SlowListener } from '../connections/connections.js';
@@ -136,7 +137,7 @@ export class PortSecurity {
 
   private rejectPlaintext(socket: Socket, protocol: Exclude<Protocol, 'tls'>): void {
     const { plainSetting = 'tls.plain' } = this.options;
-    const message = `does not use TLS, and this port accepts plaintext only from addresses in ${plainSetting}: use https:// and the cluster's CA certificate (--cacert)`;
+    const message = `${plainTextRejection}, and this port accepts plaintext only from addresses in ${plainSetting}: use https:// and the cluster's CA certificate (--cacert)`;
     this.logRejection('plain', callerOf(socket), message);
     this.rejector.reject(socket, protocol, message);
   }

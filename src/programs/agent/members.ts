@@ -11,7 +11,6 @@ import http, {
 import https from 'node:https';
 import { isIP, type LookupFunction } from 'node:net';
 import { text as readText } from 'node:stream/consumers';
-import { finished } from 'node:stream/promises';
 import { lineageHeader } from '../../base/lineage.js';
 import type { Log } from '../../base/log.js';
 import { parseAddress } from '../../base/settings/address.js';
@@ -19,10 +18,12 @@ import { errorMessage } from '../../base/thrown.js';
 import { Failback } from '../../client/connection/failback.js';
 import { otherClusterText } from '../../client/connection/known-cluster.js';
 import { NameAddresses } from '../../client/connection/name-addresses.js';
+import { isBeyondLoopback } from '../../client/connection/plain-text.js';
 import type { TlsOptions } from '../../client/connection/tls.js';
 import { lookupWithFallback } from '../../terminal/connect/lookup.js';
 import { agentHeaders, agentPaths } from '../../wire/agent.js';
 import { LearnedAddresses } from './learned-addresses.js';
+import { ProbedAddresses } from './probed-addresses.js';
 import { Spares } from './spares.js';
 import { TlsPool } from './tls-pool.js';
 
@@ -91,6 +92,11 @@ function lineageIn({ headers }: IncomingMessage): string | undefined {
   return headers[lineageHeader]?.toString();
 }
 
+/** Whether a proxy in front of the members accepts no plain text. A member's own rejection has a reason. */
+function demandsTls({ statusCode, headers }: IncomingMessage, body: string): boolean {
+  return /^https:/i.test(headers.location ?? '') || (statusCode === 400 && body.includes('HTTPS'));
+}
+
 export class Members {
   /** The member that gets the next heartbeat or write. */
   current: string;
@@ -111,6 +117,7 @@ export class Members {
   /** The addresses that have responded at some time. */
   private responsive: readonly string[] = [];
   private readonly learned: LearnedAddresses;
+  private readonly probed = new ProbedAddresses();
   private readonly failback = this.failbackOf('current');
   private readonly readerFailback = this.failbackOf('reader');
 
@@ -231,13 +238,15 @@ export class Members {
     const isHeartbeat = request.path.startsWith(`/v1/${agentPaths.heartbeat}`);
     const pool = this.poolsFor(member)[isHeartbeat ? 'heartbeats' : 'requests'];
     const isConfigured = this.endpoints.includes(member);
-    if (!isConfigured && !this.learned.isVerified(member)) await this.verify(member, pool, request.signal);
+    const needsProbe = this.isJudged(member) || this.isExposed(member);
+    const isVerified = this.probed.has(member) && (!this.isJudged(member) || this.learned.isOwn(member));
+    if (needsProbe && !isVerified) await this.verify(member, pool, request.signal);
     const response = await this.transmit(member, pool, request);
     this.failures = 0;
     this.noteResponsive(member);
     const lineage = lineageIn(response);
-    if (!isConfigured) this.learned.onSocket(member, response.socket);
-    else if (lineage) this.learned.onConfigured(addressOf(member), lineage, !isHeartbeat);
+    if (needsProbe) this.probed.add(member, response.socket);
+    if (isConfigured && lineage) this.learned.onConfigured(addressOf(member), lineage, !isHeartbeat);
     if (lineage) this.onLineage?.(lineage);
     if (!unavailable.has(reasonIn(response))) return response;
     response.resume();
@@ -246,19 +255,40 @@ export class Members {
     throw new MemberError(member, 'the member is not serving requests', true);
   }
 
+  /** Whether the address is a learned one, which must show the agent's cluster. */
+  private isJudged(member: string): boolean {
+    return this.learned.canJudge && !this.endpoints.includes(member);
+  }
+
+  /** Whether requests may cross a network in plain text. Any of them may hold a caller's token. */
+  private isExposed(member: string): boolean {
+    return !this.tls && isBeyondLoopback(addressOf(member));
+  }
+
   /**
-   * Sends an anonymous probe to a learned address, on the connection that the next request will use.
-   * @throws MemberError unless the address leads to the agent's cluster
+   * Sends an anonymous probe, on the connection that the next request will use.
+   * @throws MemberError if the address requires TLS, or is a learned one that has not shown the agent's cluster
    */
   private async verify(member: string, pool: Pool, signal: AbortSignal): Promise<void> {
+    // Only a configured endpoint's rejection says something about the agent's own settings.
+    const failure = (reason: string, isRejection: boolean) =>
+      isRejection && this.endpoints.includes(member)
+        ? new ConnectionRejected(member, reason)
+        : new MemberError(member, reason, false);
     const response = await this.transmit(member, pool, { ...leaderQuery, signal }).catch((error: MemberError) => {
-      // Only a configured endpoint's rejection says something about the agent's certificate.
-      throw new MemberError(member, error.reason, false);
+      throw failure(error.reason, error instanceof ConnectionRejected);
     });
     const { socket } = response;
-    await finished(response.resume()).catch(() => {});
-    const verdict = this.learned.judge(member, socket, lineageIn(response));
-    if (verdict === 'same') return this.noteResponsive(member);
+    const body = await readText(response).catch(() => '');
+    if (this.isExposed(member) && demandsTls(response, body)) {
+      this.onUnreachable(member);
+      throw failure(`the endpoint requires https://: it responds to plain text with HTTP ${response.statusCode}`, true);
+    }
+    const verdict = this.isJudged(member) ? this.learned.judge(member, lineageIn(response)) : 'same';
+    if (verdict === 'same') {
+      this.probed.add(member, socket);
+      return this.noteResponsive(member);
+    }
     this.onUnreachable(member);
     throw new MemberError(
       member,
@@ -395,7 +425,8 @@ export class Members {
 
   private onUnresponsive(member: string): void {
     this.unresponsive.add(member);
-    this.learned.onFailure(member);
+    // The other connections may be dead too.
+    this.probed.delete(member);
     this.avoid(member);
   }
 

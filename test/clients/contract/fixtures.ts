@@ -23,6 +23,8 @@ export interface Site {
 export const longLease = { ttlMs: 3_600_000 };
 /** Is "newer" in the original of the `restored` fixture, and "older" in its copy. */
 export const revertedDocument = 'restored/app';
+/** Source addresses from which the `secure` fixture accepts plain text, and does not. */
+export const sources = { plain: '127.0.0.2', tlsOnly: '127.0.0.3' };
 const timeoutMs = 60_000;
 
 function lazily<T>(create: () => Promise<T>): () => Promise<T> {
@@ -69,7 +71,7 @@ export class Fixtures {
 
   /** Requires TLS, and authentication with a token or a client certificate. */
   readonly secure = lazily(async (): Promise<Site> => {
-    const site = await this.start({ tls: { clients: 'optional' } });
+    const site = await this.start({ tls: { clients: 'optional', plain: ['127.0.0.1', sources.plain] } });
     const root = { user: 'root', password: 'only an example' };
     await site.admin.auth.enable(root.user, root.password);
     return { ...site, admin: this.adminOf(site.cluster, root) };

@@ -18,6 +18,13 @@ export type Fault = (
   },
 ) => unknown;
 
+export function responding(status: number, body: string, headers?: http.OutgoingHttpHeaders): Fault {
+  return (response) => {
+    response.writeHead(status, headers);
+    response.end(body);
+  };
+}
+
 interface Report {
   readonly calls?: number;
   readonly errors?: number;
@@ -29,7 +36,7 @@ const exitCauses = [undefined, 'orderly', 'crash', 'unknown'];
 const grpcPrefixBytes = 5;
 
 export class MemberProxy {
-  readonly requests: { readonly path: string; body: string }[] = [];
+  readonly requests: { readonly path: string; readonly hasCredentials: boolean; body: string }[] = [];
   readonly connections = { open: 0, total: 0 };
   readonly counts = { calls: 0, errors: 0 };
   private readonly reports: CallCounts[] = [];
@@ -106,6 +113,11 @@ export class MemberProxy {
     await this.link.open();
   }
 
+  /** Closes the idle connections to the member, which outlast the program's. */
+  dropUpstream(): void {
+    this.agent.destroy();
+  }
+
   close(): void {
     this.link.close();
     this.server.close();
@@ -121,7 +133,7 @@ export class MemberProxy {
 
   private onRequest(request: http.IncomingMessage, response: http.ServerResponse): void {
     const { method, url = '', headers } = request;
-    this.record(url, request);
+    this.record(url, headers, request);
     if (this.fault && this.isAffected(url)) return void this.fault(response);
     const upstream = http.request(`http://${this.member}${url}`, { method, headers, agent: this.agent }, (reply) =>
       reply.pipe(response.writeHead(reply.statusCode ?? 502, reply.headers)),
@@ -136,7 +148,7 @@ export class MemberProxy {
     session.on('close', () => member.destroy());
     session.on('stream', (stream, headers) => {
       stream.on('error', () => {});
-      this.record(headers[':path'] ?? '', stream);
+      this.record(headers[':path'] ?? '', headers, stream);
       if (this.fault && this.isAffected(headers[':path'] ?? '')) this.fault(new http2.Http2ServerResponse(stream));
       else if (member.closed || member.destroyed) session.destroy();
       else this.relay(stream, member.request(headers));
@@ -164,8 +176,8 @@ export class MemberProxy {
     upstream.on('end', () => stream.end()).on('error', () => stream.destroy());
   }
 
-  private record(path: string, request: NodeJS.ReadableStream): void {
-    const [entry, chunks] = [{ path, body: '' }, [] as Buffer[]];
+  private record(path: string, headers: http.IncomingHttpHeaders, request: NodeJS.ReadableStream): void {
+    const [entry, chunks] = [{ path, hasCredentials: 'authorization' in headers, body: '' }, [] as Buffer[]];
     this.requests.push(entry);
     this.events.emit('request');
     request.on('data', (chunk: Buffer) => {

@@ -8,6 +8,7 @@ import { connecting } from './scenarios/connecting.js';
 import { counts } from './scenarios/counts.js';
 import { discovery } from './scenarios/discovery.js';
 import { documents } from './scenarios/documents.js';
+import { encryption } from './scenarios/encryption.js';
 import { longevity } from './scenarios/longevity.js';
 import { recovery } from './scenarios/recovery.js';
 import { registration } from './scenarios/registration.js';
@@ -16,6 +17,7 @@ import { startup } from './scenarios/startup.js';
 
 export const scenarios = {
   connecting,
+  encryption,
   addresses,
   registration,
   discovery,

@@ -9,7 +9,7 @@ import threading
 import time
 from collections.abc import Callable
 from contextlib import suppress
-from http.client import HTTPException, HTTPResponse
+from http.client import HTTPException, HTTPMessage, HTTPResponse
 from typing import Any, NamedTuple, TypeVar
 
 from ._errors import NoQuorum, QuorateError, rejection
@@ -30,9 +30,23 @@ class _Request(NamedTuple):
     data: bytes
 
 
+# Members respond with 404, and neither audit it nor count it as an anonymous client. It never carries the token.
+_PROBE = _Request("GET", "", b"")
+
+
 class _Response(NamedTuple):
     status: int
     content: bytes
+    headers: HTTPMessage
+
+    @property
+    def demands_tls(self) -> bool:
+        """True if a member, or a proxy in front of it, does not accept plain text."""
+        return (
+            self.headers.get("X-Quorate-Reason") == "CONNECTION_REJECTED"
+            or self.headers.get("Location", "").lower().startswith("https:")
+            or (self.status == 400 and b"HTTPS" in self.content)
+        )
 
 
 class Interrupted(QuorateError):
@@ -147,7 +161,7 @@ class Channel:
         if target in self._slow and not self._slow[target] and not self.is_interrupted:
             self._slow[target] = _Spare(self._members, target)
         try:
-            connection = self._connect(target, min(end, _after(0)))
+            connection = self._open_checked(target, min(end, _after(0)))
             return self._send(connection, target, request, min(end, _after(wait)))
         except TimeoutError:
             self._slow.setdefault(target, None)
@@ -158,6 +172,20 @@ class Channel:
         for spare in filter(None, list(slow.values())):
             spare.close()
 
+    def _open_checked(self, target: Target, end: float) -> socket.socket:
+        """Returns a new connection that may carry the token."""
+        connection = self._connect(target, end)
+        if not (self._members.token and target.is_exposed):
+            return connection
+        self._probe(connection, target, end)
+        # A proxy may close the connection after each response.
+        return self._socket or self._connect(target, end)
+
+    def _probe(self, connection: socket.socket, target: Target, end: float) -> None:
+        response = self._send(connection, target, _PROBE, end)
+        if target.is_exposed and response.demands_tls:
+            raise HTTPException(f"the endpoint requires https://: HTTP {response.status}: {response.content[:200]!r}")
+
     def _connect(self, target: Target, end: float) -> socket.socket:
         if target.family == socket.AF_UNSPEC:
             raise OSError(target.address)
@@ -167,7 +195,8 @@ class Channel:
         # A new attempt gets through sooner than the kernel's later retransmissions.
         self._limit(self._socket, min(end, _after(0)))
         self._socket.connect(target.address)
-        if target.url.scheme == "https" and (tls := self._members.tls()):
+        if target.url.scheme == "https":
+            tls = self._members.tls()
             secure = tls.wrap_socket(self._socket, server_hostname=target.url.hostname, do_handshake_on_connect=False)
             self._socket = secure
             self._limit(secure, end)
@@ -177,7 +206,7 @@ class Channel:
     def _send(self, connection: socket.socket, target: Target, request: _Request, end: float) -> _Response:
         method, path, data = request
         lines = [f"{method} /api/v1/{path} HTTP/1.1", f"Host: {target.url.netloc}", "Content-Type: application/json"]
-        if self._members.token:
+        if self._members.token and request is not _PROBE:
             lines.append(f"Authorization: Bearer {self._members.token}")
         self._limit(connection, end)
         # HTTPConnection would send the body in a second packet, which the member would have to wake up for.
@@ -196,7 +225,7 @@ class Channel:
                 raise HTTPException("the response is incomplete")
         if response.will_close:
             self._disconnect()
-        return _Response(response.status, bytes(body))
+        return _Response(response.status, bytes(body), response.headers)
 
     def _limit(self, connection: socket.socket, end: float) -> None:
         if self.is_interrupted:
@@ -235,7 +264,7 @@ class _Spare(Channel):
         with self._lock:
             try:
                 # Any response shows that the member has accepted the connection.
-                self._send(self._connect(target, end), target, _Request("GET", "", b""), end)
+                self._probe(self._connect(target, end), target, end)
             except Exception:
                 self._disconnect()
 
@@ -246,7 +275,7 @@ def _after(wait: float) -> float:
 
 def _json_of(response: _Response, token_problem: str) -> Any:
     """Raises QuorateError for a rejection, and another exception for a response that no working member sends."""
-    status, content = response
+    status, content, _ = response
     if status == 200:
         return json.loads(content)
     if 400 <= status < 500 and status not in (408, 429):

@@ -29,10 +29,15 @@ class Target(NamedTuple):
     family: int
     address: Any
 
+    @property
+    def is_exposed(self) -> bool:
+        """True if requests may cross a network in plain text."""
+        return self.url.scheme != "https" and not _is_local(self.url.hostname or "")
+
 
 class Members:
     def __init__(self, endpoints: Sequence[str], token: str, token_file: str, tls: ssl.SSLContext | None) -> None:
-        has_https = any(each.startswith("https://") for each in endpoints)
+        has_https = any(_parse_endpoint(each, "http").scheme == "https" for each in endpoints)
         is_secure = bool(tls or os.environ.get("QUORATE_CACERT")) or has_https
         self._urls = [_parse_endpoint(each, "https" if is_secure else "http") for each in endpoints]
         if not self._urls:
@@ -110,9 +115,9 @@ class Members:
             return f" (cannot reread the token file: {error})"
         return ""
 
-    def tls(self) -> ssl.SSLContext | None:
-        """Returns the context for a new connection."""
-        return self._tls_files.reread() if self._tls_files else self._tls
+    def tls(self) -> ssl.SSLContext:
+        """Returns the context for a new connection to an https endpoint."""
+        return self._tls_files.reread() if self._tls_files else self._tls or ssl.create_default_context()
 
     @property
     def size(self) -> int:
@@ -208,6 +213,7 @@ def _authority_of(url: SplitResult) -> str:
 
 
 def _parse_endpoint(endpoint: str, scheme: str) -> SplitResult:
+    endpoint = endpoint.strip()
     url = urlsplit(endpoint if "://" in endpoint else f"{scheme}://{endpoint}")
     if url.scheme not in ("http", "https") or not url.hostname or url.username or url.path.strip("/") or url.port == 0:
         raise ValueError("an endpoint must be host:port, http://host:port or https://host:port")

@@ -7,10 +7,10 @@ import type { Scenario } from '../scenario.js';
 import type { Stage } from '../stage.js';
 
 /** Members on loopback accept this name without a setting. */
-const name = 'members.internal';
+export const name = 'members.internal';
 
 /** Returns a launcher under which `name` has these addresses. */
-async function resolvingTo(s: Stage, hosts: readonly string[]): Promise<string[]> {
+export async function resolvingTo(s: Stage, hosts: readonly string[]): Promise<string[]> {
   await s.write('hosts', hosts.map((host) => `${host} ${name}\n`).join(''));
   return s.unshare('--mount', 'sh', '-c', 'mount --bind "$0" /etc/hosts && exec "$@"', s.path('hosts'));
 }

@@ -6,16 +6,9 @@ import { pipeline } from 'node:stream';
 import { setTimeout as pause } from 'node:timers/promises';
 import { authority } from '../../../support/certificates.js';
 import { expectSoon, ifPrompt, takes, throughout } from '../expectations.js';
-import type { Fault, MemberProxy } from '../proxy.js';
+import { type Fault, type MemberProxy, responding } from '../proxy.js';
 import type { Scenario } from '../scenario.js';
 import type { Stage } from '../stage.js';
-
-function responding(status: number, body: string): Fault {
-  return (response) => {
-    response.writeHead(status);
-    response.end(body);
-  };
-}
 
 function* endless() {
   for (;;) yield Buffer.alloc(1 << 16, ' ');

@@ -130,7 +130,7 @@ final class Channel {
         }
         if (status != 200) {
           round.lacksQuorum |= response.body().contains("\"NO_QUORUM\"");
-          failure = "HTTP %d: %.200s: ".formatted(status, response.body().replaceAll("\\p{Cntrl}", " "));
+          failure = response.summary() + ": ";
           require(status / 100 == 4 && status != 408 && status != 429);
           throw GSON.fromJson(response.body(), Failure.class).toException(status, tokenProblem);
         }
@@ -169,12 +169,16 @@ final class Channel {
         // The member or a proxy may have closed the idle connection.
       }
     }
-    disconnect();
-    connection = new Connection(target);
-    require(!isInterrupted);
     Deadline openEnd = end.orEarlier(Deadline.in(timeoutMs));
     try {
-      connection.open(members.tls(), openEnd, openEnd);
+      connect(target, openEnd);
+      if (members.token != null && target.isExposed()) {
+        connection.probe(openEnd);
+        // A proxy may close the connection after each response.
+        if (!connection.isOpen()) {
+          connect(target, openEnd);
+        }
+      }
       return exchange(request, end, timeoutMs);
     } catch (SocketTimeoutException e) {
       spares.noteTimeout(target);
@@ -187,6 +191,13 @@ final class Channel {
     return connection.exchange(request.method(), "/api/v1/" + request.path(), members.token,
         request.body() == null ? "" : GSON.toJson(request.body()),
         end.orEarlier(Deadline.in(request.waitMs() + timeoutMs)));
+  }
+
+  private void connect(Target target, Deadline end) throws IOException {
+    disconnect();
+    connection = new Connection(target);
+    require(!isInterrupted);
+    connection.open(members.tls(), end, end);
   }
 
   private void disconnect() {

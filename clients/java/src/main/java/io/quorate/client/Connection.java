@@ -28,7 +28,23 @@ final class Connection {
   private static final int MAX_LINE_BYTES = 16 << 10;
   private static final int MAX_HEADERS = 100;
 
-  record Response(int status, String body, String cluster) {}
+  /** The names of the headers are in lower case. */
+  record Response(int status, String body, Map<String, String> headers) {
+    String cluster() {
+      return headers.getOrDefault("quorate-cluster", "");
+    }
+
+    /** Returns true if a member, or a proxy in front of it, does not accept plain text. */
+    boolean demandsTls() {
+      return "CONNECTION_REJECTED".equals(headers.get("x-quorate-reason"))
+          || headers.getOrDefault("location", "").matches("(?i)https:.*")
+          || status == 400 && body.contains("HTTPS");
+    }
+
+    String summary() {
+      return "HTTP %d: %.200s".formatted(status, body.replaceAll("\\p{Cntrl}", " "));
+    }
+  }
 
   final Target target;
   private final Socket raw = new Socket(Proxy.NO_PROXY);
@@ -95,7 +111,18 @@ final class Connection {
     if (statusLine.startsWith("HTTP/1.0") || headers.getOrDefault("connection", "").matches("(?i).*close.*")) {
       close();
     }
-    return new Response(status, body, headers.getOrDefault("quorate-cluster", ""));
+    return new Response(status, body, headers);
+  }
+
+  /**
+   * Sends an anonymous request, and fails if the response demands TLS. Members respond with 404, and neither audit it nor
+   * count it as an anonymous client.
+   */
+  void probe(Deadline end) throws IOException {
+    Response response = exchange("GET", "/api/v1/", null, "", end);
+    if (target.isExposed() && response.demandsTls()) {
+      throw new IOException("the endpoint requires https://: " + response.summary());
+    }
   }
 
   private Map<String, String> readHeaders() throws IOException {

@@ -28,6 +28,11 @@ final class Members {
       return uri.getScheme().equals("https");
     }
 
+    /** Returns true if requests may cross a network in plain text. */
+    boolean isExposed() {
+      return !isSecure() && !Hosts.isLoopback(uri.getHost()) && !Hosts.isWildcard(uri.getHost());
+    }
+
     int port() {
       return uri.getPort() >= 0 ? uri.getPort() : isSecure() ? 443 : 80;
     }
@@ -65,7 +70,7 @@ final class Members {
 
   Members(Map<String, String> settings, SSLContext context) throws IOException {
     String list = settings.getOrDefault("QUORATE_ENDPOINTS", "127.0.0.1:7101,127.0.0.1:7102,127.0.0.1:7103");
-    boolean isSecure = context != null || settings.get("QUORATE_CACERT") != null || list.contains("https://");
+    boolean isSecure = context != null || settings.get("QUORATE_CACERT") != null || list.matches("(?is).*https://.*");
     endpoints = Stream.of(list.strip().split("[,\\s]+"))
         .map(each -> parseEndpoint(each.contains("://") ? each : (isSecure ? "https://" : "http://") + each)).toList();
     isLocal = endpoints.stream().map(URI::getHost).anyMatch(host -> Hosts.isLoopback(host) || Hosts.isWildcard(host));
@@ -166,9 +171,10 @@ final class Members {
   }
 
   private static URI parseEndpoint(String url) {
-    if (!url.matches("https?://[^/@?#]+/?") || URI.create(url).getHost() == null) {
+    if (!url.matches("(?i)https?://[^/@?#]+/?") || URI.create(url).getHost() == null) {
       throw new IllegalArgumentException("an endpoint must be host:port, http://host:port or https://host:port");
     }
-    return URI.create(url.replaceFirst("/$", ""));
+    String[] parts = url.replaceFirst("/$", "").split(":", 2);
+    return URI.create(parts[0].toLowerCase(Locale.ROOT) + ":" + parts[1]);
   }
 }

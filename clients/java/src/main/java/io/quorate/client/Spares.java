@@ -58,7 +58,7 @@ final class Spares {
       // A new attempt gets through sooner than the kernel's later retransmissions.
       connection.open(members.tls(), Deadline.in(Channel.TIMEOUT_MS), end);
       // Any response shows that the member has accepted the connection.
-      connection.exchange("GET", "/api/v1/", members.token, "", end);
+      connection.probe(end);
     } catch (IOException | RuntimeException e) {
       connection.close();
     }
