@@ -8,6 +8,8 @@ import type { Random } from './random.js';
 
 /** The HTTP response header that carries the result of lineageOf(). */
 export const lineageHeader = 'quorate-cluster';
+/** The HTTP response header that carries the result of eraOf(). Members of 0.11.0 do not send it. */
+export const eraHeader = 'quorate-era';
 
 interface Ids {
   readonly clusterId: number;
@@ -34,7 +36,12 @@ export function lineageOf(ids: Ids): string | undefined {
   return `${ids.clusterId.toString(16)}-${Math.floor(ids.eraId / half).toString(16)}`;
 }
 
+/** Like lineageOf(), with a third part that tells a cluster from the copies that were restored from it. */
+export function eraOf(ids: Ids): string | undefined {
+  return ids.eraId ? `${lineageOf(ids)}-${(ids.eraId % half).toString(16)}` : undefined;
+}
+
 export function lineageHeaders(ids: Ids): Record<string, string> {
-  const lineage = lineageOf(ids);
-  return lineage ? { [lineageHeader]: lineage } : {};
+  const [lineage, era] = [lineageOf(ids), eraOf(ids)];
+  return lineage && era ? { [lineageHeader]: lineage, [eraHeader]: era } : {};
 }

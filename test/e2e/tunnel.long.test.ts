@@ -5,7 +5,7 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { lineageHeader, lineageOf } from '../../src/base/lineage.js';
+import { eraHeader, eraOf, lineageHeader, lineageOf } from '../../src/base/lineage.js';
 import { connectWith, type QuorateClient } from '../../src/client/client.js';
 import { identify } from '../../src/client/connection/identify.js';
 import { defaultTuning } from '../../src/client/options.js';
@@ -225,5 +225,6 @@ describe.runIf(process.platform === 'linux')('through a tunnel', () => {
     expect(header).toMatchObject({ clusterId, timelineId });
     const { headers } = await fetch(`http://${endpoint}/v1/status/leader`);
     expect(headers.get(lineageHeader)).toBe(lineageOf({ clusterId, eraId: timelineId }));
+    expect(headers.get(eraHeader)).toBe(eraOf({ clusterId, eraId: timelineId }));
   });
 });

@@ -164,7 +164,10 @@ export class VerifiedTransport implements Transport {
         const { reason } = failureOf(failure, '').error;
         const isUnknown = reason === 'MEMBER_STARTING' || reason === 'MEMBER_DIFFERS';
         // Whatever a learned address says, a call that is not pinned continues on another member.
-        finish(isPinned || !judge ? { code, details, metadata, isUnsent: true } : unsent(UNAVAILABLE, details), isUnknown);
+        finish(
+          isPinned || !judge ? { code, details, metadata, isUnsent: true } : unsent(UNAVAILABLE, details),
+          isUnknown,
+        );
         return;
       }
       const cluster = header ? clusterOf(header) : '';

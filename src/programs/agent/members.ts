@@ -11,7 +11,7 @@ import http, {
 import https from 'node:https';
 import { isIP, type LookupFunction } from 'node:net';
 import { text as readText } from 'node:stream/consumers';
-import { lineageHeader } from '../../base/lineage.js';
+import { eraHeader, lineageHeader } from '../../base/lineage.js';
 import type { Log } from '../../base/log.js';
 import { parseAddress } from '../../base/settings/address.js';
 import { errorMessage } from '../../base/thrown.js';
@@ -90,6 +90,10 @@ export function addressOf(member: string): string {
 
 function lineageIn({ headers }: IncomingMessage): string | undefined {
   return headers[lineageHeader]?.toString();
+}
+
+function clusterIn(response: IncomingMessage): string | undefined {
+  return response.headers[eraHeader]?.toString() ?? lineageIn(response);
 }
 
 /** Whether a proxy in front of the members accepts no plain text. A member's own rejection has a reason. */
@@ -244,9 +248,9 @@ export class Members {
     const response = await this.transmit(member, pool, request);
     this.failures = 0;
     this.noteResponsive(member);
-    const lineage = lineageIn(response);
+    const [lineage, cluster] = [lineageIn(response), clusterIn(response)];
     if (needsProbe) this.probed.add(member, response.socket);
-    if (isConfigured && lineage) this.learned.onConfigured(addressOf(member), lineage, !isHeartbeat);
+    if (isConfigured && cluster) this.learned.onConfigured(addressOf(member), cluster, !isHeartbeat);
     if (lineage) this.onLineage?.(lineage);
     if (!unavailable.has(reasonIn(response))) return response;
     response.resume();
@@ -284,7 +288,7 @@ export class Members {
       this.onUnreachable(member);
       throw failure(`the endpoint requires https://: it responds to plain text with HTTP ${response.statusCode}`, true);
     }
-    const verdict = this.isJudged(member) ? this.learned.judge(member, lineageIn(response)) : 'same';
+    const verdict = this.isJudged(member) ? this.learned.judge(member, clusterIn(response)) : 'same';
     if (verdict === 'same') {
       this.probed.add(member, socket);
       return this.noteResponsive(member);

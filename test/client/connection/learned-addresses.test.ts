@@ -15,6 +15,7 @@ import { transports } from './http2-server.js';
 
 const era = (lineage: number, fork = 1) => lineage * 2 ** 24 + fork;
 const staging = { clusterId: 9, timelineId: era(1) };
+const restored = { clusterId: 9, timelineId: era(1, 2) };
 const laptop = { clusterId: 9, timelineId: era(2) };
 
 /** A fake member that records its requests, as `method` or `method with credentials`. */
@@ -109,6 +110,7 @@ describe.each(transports)('with %s', (_name, transport) => {
 
   it.each([
     ['another lineage', staging, laptop],
+    ['a restored copy', staging, restored],
     ['another cluster ID, if there is no lineage', { clusterId: 9 }, { clusterId: 8 }],
   ])('sends only anonymous probes to %s, warns once, and returns to the tunnel', async (_, own, other) => {
     [tunnel.ids, learned.ids] = [own, other];
@@ -126,7 +128,6 @@ describe.each(transports)('with %s', (_name, transport) => {
 
   it.each([
     ['the same era', staging, staging],
-    ['a restored copy', staging, { clusterId: 9, timelineId: era(1, 2) }],
     ['the same cluster ID, if there is no lineage', { clusterId: 9 }, { clusterId: 9 }],
     ['a cluster that has got its lineage since', { clusterId: 9 }, staging],
   ])('fails over to %s after one probe', async (_, own, other) => {
@@ -189,14 +190,30 @@ describe.each(transports)('with %s', (_name, transport) => {
     expect(new Set(learned.requests)).toEqual(new Set(['logout']));
   });
 
-  it('follows a configured endpoint to a rebuilt cluster, and then trusts its members', async () => {
+  it.each([
+    ['rebuilt', laptop],
+    ['restored', restored],
+  ])('follows a configured endpoint to a %s cluster, and then trusts its members', async (_, ids) => {
     const { client, put } = await connected();
-    tunnel.ids = learned.ids = laptop;
+    tunnel.ids = learned.ids = ids;
     await put();
     tunnel.member.kill();
     await put();
     await client.registry.view('prod', 'db').ready();
     expect(learned.requests).toEqual(['logout', 'put with credentials', 'watch']);
+  });
+
+  it('trusts a restored member that started before the configured one, once that has', async () => {
+    const { put } = await connected();
+    tunnel.member.kill();
+    tunnel.ids = learned.ids = restored;
+    const written = put();
+    await until('the client has warned', () => otherClusterWarnings().length > 0);
+    await tunnel.member.listen();
+    await written;
+    tunnel.member.kill();
+    await put();
+    expect(learned.requests.at(-1)).toBe('put with credentials');
   });
 
   it('moves its watches from a learned member when a configured endpoint shows a rebuilt cluster', async () => {
@@ -263,4 +280,14 @@ it('keeps a lineage until a configured endpoint with data and a quorum reports a
   expect(verdicts()).toEqual(['same', 'same', 'unknown', 'other']);
   known.note('a', '9-2');
   expect(verdicts()).toEqual(['other', 'same', 'unknown', 'other']);
+});
+
+it('compares eras where both sides name one, and otherwise lineages', () => {
+  const known = new KnownCluster();
+  const verdicts = () => ['9-1-a', '9-1-b', '9-1', '9-2-a', '9'].map((each) => known.verdictOn(each));
+  known.note('a', '9-1');
+  expect(verdicts()).toEqual(['same', 'same', 'same', 'other', 'unknown']);
+  known.note('a', '9-1-a', true);
+  known.note('a', '9-1');
+  expect(verdicts()).toEqual(['same', 'other', 'same', 'other', 'unknown']);
 });

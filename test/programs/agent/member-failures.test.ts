@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { text } from 'node:stream/consumers';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { lineageHeader } from '../../../src/base/lineage.js';
+import { eraHeader, lineageHeader } from '../../../src/base/lineage.js';
 import { silentLog } from '../../../src/base/log.js';
 import { AgentCredentials } from '../../../src/programs/agent/credentials.js';
 import type { Definitions } from '../../../src/programs/agent/definition-files.js';
@@ -106,10 +106,13 @@ it('returns to a load balancer from learned addresses that have never responded'
   await until('writes and reads use the balancer', () => members.current === balancer && members.reader === balancer);
 });
 
-it('sends a learned address only anonymous probes, until it shows the lineage of a configured endpoint', async () => {
+it.each([
+  ['lineage', lineageHeader, '9-1', '9-2'],
+  ['era', eraHeader, '9-1-a', '9-1-b'],
+])('sends a learned address only probes, until it shows the %s of a configured one', async (_, header, own, other) => {
   const requests: string[] = [];
-  const lineage = { [lineageHeader]: '9-2' };
-  const tunnel = await fakeMember(() => 200, {}, { [lineageHeader]: '9-1' });
+  const lineage = { [lineageHeader]: '9-1', [header]: other };
+  const tunnel = await fakeMember(() => 200, {}, { ...lineage, [header]: own });
   const learned = await fakeMember(
     ({ url, headers }) => requests.push(`${url} ${headers.authorization}`) && 200,
     {},
@@ -127,7 +130,7 @@ it('sends a learned address only anonymous probes, until it shows the lineage of
   members.avoid(tunnel);
   expect([members.current, members.count]).toEqual([tunnel, 1]);
 
-  lineage[lineageHeader] = '9-1';
+  lineage[header] = own;
   await until('the address has been probed again', () => {
     members.avoid(tunnel);
     return members.current === learned;
