@@ -19,6 +19,9 @@ export const unknownAgentReason = 'UNKNOWN_AGENT';
 /** A parameter of `agent/service/register`: a service that is already in the catalog keeps its tags. */
 export const keepTagsParameter = 'keep-tags';
 
+/** A parameter of `health/service` and `catalog/service`: also lists the instances that the split gives no traffic. */
+export const ignoreSplitParameter = 'ignore-split';
+
 /** Paths after /v1/. */
 export const agentPaths = {
   join: 'internal/agent/join/',

@@ -151,7 +151,7 @@ function hasShare({ instance: { share, excludedBy } }: InstanceDetails): Serving
     text: `${exclusionTexts[excludedBy]}.`,
     advice:
       excludedBy === 'split'
-        ? "change the split in the service's settings. Consumers that use DNS or a compatibility API ignore the split, so drain the instance before you stop it."
+        ? "change the split in the service's settings. Consumers that select it by a tag or use ZooKeeper can still call it, so drain the instance before you stop it."
         : 'register it with a port. Until then, only consumers of its named ports can call it.',
   };
 }

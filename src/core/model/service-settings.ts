@@ -4,8 +4,10 @@ import type { AllFields } from '../../base/all-fields.js';
 import { AssertionFailure } from '../../base/assert.js';
 import { decodeJson } from '../../base/bytes.js';
 import { QuorateError } from '../../base/errors.js';
+import { parseObject } from '../../base/json/json-object.js';
 import { limits } from '../../base/limits.js';
 import { balancingPolicyNames, isBalancingPolicyName } from '../../base/registry/balancing-policy.js';
+import type { VersionShare } from '../../base/registry/traffic.js';
 import type { Guard, Routing, ServiceSettings } from '../../wire/proto/gen/quorate.js';
 import { checkHealthChecks, type HealthCheckJson, healthCheckFromJson, healthCheckJson } from './health-check.js';
 import type { KeyVersion } from './key-version.js';
@@ -130,6 +132,12 @@ export function settingsFromVersion(
     minDrainMs: json?.minDrainMs || undefined,
     minUsable: json?.minUsable || undefined,
   } satisfies AllFields<ServiceSettings>;
+}
+
+/** Returns a service's traffic split. Unreadable settings have none, so that they cannot fail a list of instances. */
+export function splitOf(version: KeyVersion | undefined): readonly VersionShare[] {
+  const json: Partial<SettingsJson> | undefined = version && parseObject(version.value);
+  return json?.routing?.split ?? [];
 }
 
 function parse({ key, value }: KeyVersion): SettingsJson {

@@ -17,6 +17,8 @@ export const defaultTiming = {
   watchMs: 30_000,
   /** The time that kube-proxy gets to follow an EndpointSlice. It syncs at most once a second by default. */
   proxyDelayMs: 2_000,
+  /** How often the settings of an imported service are polled, in case its watch no longer delivers them. */
+  settingsMs: 30_000,
   /** The minimum time between two Events about one object. */
   eventGapMs: 5_000,
 };

@@ -10,6 +10,7 @@ import { errorMessage } from '../../base/thrown.js';
 import { subscriberPrefix } from '../../client/registry/subscriber-prefix.js';
 import { isName } from '../../core/model/validate.js';
 import { RegistryMirror } from '../reconcile/registry-mirror.js';
+import { WatchedSettings } from '../reconcile/watched-settings.js';
 import { WorkQueue } from '../reconcile/work-queue.js';
 import { beforeWrite, type NamespaceContext } from './context.js';
 import { Informer } from './informer.js';
@@ -33,6 +34,7 @@ import { planSlices, type SlicePlan } from './slice-plan.js';
 interface Subscription {
   readonly service: string;
   readonly mirror: RegistryMirror;
+  readonly settings: WatchedSettings;
   readonly stop: AbortController;
 }
 
@@ -106,10 +108,10 @@ export class ServiceImporter {
     if (!isName(registryNameOf(service))) return this.problems.set(service, [nameProblem(service)]);
     if (!mainPort) return this.problems.set(service, [portProblem(service)]);
     const subscription = this.subscribe(name, registryNameOf(service));
-    const { mirror } = subscription;
+    const { mirror, settings } = subscription;
     const failure = mirror.failure ?? this.slices.failure;
     if (failure) this.problems.set(service, [failure.message]);
-    if (!mirror.isLoaded || !this.slices.isCurrent) return;
+    if (!mirror.isLoaded || !settings.isLoaded || !this.slices.isCurrent) return;
 
     const { origin, namespace } = this.context;
     const { revision } = mirror;
@@ -119,6 +121,7 @@ export class ServiceImporter {
       service,
       mainPort,
       instances,
+      split: settings.split,
       existing,
       isAllowed: this.isAllowed,
     });
@@ -162,17 +165,36 @@ export class ServiceImporter {
     const stop = new AbortController();
     setMaxListeners(0, stop.signal);
     const onChange = () => this.queue.add(name);
+    const settings = new WatchedSettings(onChange);
     const mirror = new RegistryMirror(connection, {
       namespace,
       services: [service],
+      settings,
       subscriber: `${subscriberPrefix()}kubernetes`,
       onChange,
       onReset: onChange,
       signal: stop.signal,
     });
-    const subscription = { service, mirror, stop };
+    const subscription = { service, mirror, settings, stop };
+    void this.pollSettings(subscription);
     this.subscriptions.set(name, subscription);
     return subscription;
+  }
+
+  private async pollSettings({ service, settings, stop: { signal } }: Subscription): Promise<void> {
+    const { registry, namespace, timing, log } = this.context;
+    for (;;) {
+      await pause(timing.settingsMs, signal);
+      if (signal.aborted || this.context.signal.aborted) return;
+      await settings
+        .poll(registry, namespace, service, { signal })
+        .catch((error: unknown) =>
+          log.debug(
+            { namespace, service, error: errorMessage(error) },
+            'failed to read the settings of a service; retrying',
+          ),
+        );
+    }
   }
 
   private unsubscribe(name: string): void {

@@ -3,7 +3,8 @@ import { createHash } from 'node:crypto';
 import { isIP, SocketAddress } from 'node:net';
 import { isDeepStrictEqual } from 'node:util';
 import { groupBy } from '../../base/collections/group-by.js';
-import { preferred } from '../../base/registry/traffic.js';
+import { preferred, type VersionShare } from '../../base/registry/traffic.js';
+import { omitWithheld, withheldVersions } from '../../base/registry/withheld.js';
 import type { Instance } from '../../client/registry/instance.js';
 import { networkMatcher } from '../../probes/target-policy.js';
 import { canonicalHost } from '../../probes/this-host.js';
@@ -24,6 +25,7 @@ export interface ImportSource {
   /** The Service's port that stands for the main port of the instances. */
   readonly mainPort: Port;
   readonly instances: readonly Instance[];
+  readonly split: readonly VersionShare[];
   readonly existing: readonly EndpointSlice[];
   readonly isAllowed: (address: string) => boolean;
 }
@@ -70,7 +72,7 @@ const isReserved = networkMatcher([
 export function planSlices(source: ImportSource): SlicePlan {
   const { service, existing } = source;
   const problems: string[] = [];
-  const ready = new Set(preferred(source.instances).chosen);
+  const ready = readyInstances(source);
   // Of two instances with one address, a ready one comes first.
   const instances = source.instances.toSorted(
     (a, b) => Number(ready.has(b)) - Number(ready.has(a)) || (a.id < b.id ? -1 : 1),
@@ -93,6 +95,13 @@ export function planSlices(source: ImportSource): SlicePlan {
     deleted: [...before.keys()].filter((name) => !names.has(name)),
     problems: [...routingProblems(service, targets), ...problems],
   };
+}
+
+function readyInstances(source: ImportSource): ReadonlySet<Instance> {
+  const { instances, split } = source;
+  const withheld = withheldVersions(instances, split);
+  const canBeEndpoint = (instance: Instance) => typeof targetOf(source, instance, true) !== 'string';
+  return new Set(omitWithheld(preferred(instances).chosen, ({ version }) => withheld.has(version), canBeEndpoint));
 }
 
 /** Explains why callers would be refused although the slices are correct. */

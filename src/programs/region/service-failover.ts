@@ -18,12 +18,12 @@ import {
 } from '../reconcile/instance-reconciler.js';
 import { RegistryMirror } from '../reconcile/registry-mirror.js';
 import { childOf } from '../reconcile/replica.js';
+import { WatchedSettings } from '../reconcile/watched-settings.js';
 import type { RegionContext } from './context.js';
 import { copyOf, isCopy } from './copies.js';
 import { awaitDrain, drainReason, newestOf, subscriberName } from './drain.js';
 import type { EvacuationStage } from './evacuations.js';
 import { initialState, type Offer, observe, offerOf, shouldList } from './failover-rule.js';
-import { WatchedSettings } from './watched-settings.js';
 
 export interface ServiceOptions {
   readonly namespace: string;

@@ -2,6 +2,7 @@
 
 import { isInService } from '../../base/registry/condition.js';
 import { type Host, hostOf } from '../../base/registry/host.js';
+import { omitWithheld } from '../../base/registry/withheld.js';
 import type { IndexedService } from '../../server/registry/indexed-service.js';
 import { perRow } from '../../server/registry/instance-row.js';
 import { srvWeight } from './srv.js';
@@ -13,21 +14,23 @@ export interface Endpoint {
   readonly port: number;
   readonly ports: Readonly<Record<string, number>>;
   readonly weight: number;
+  readonly version: string;
   readonly usable: boolean;
 }
 
 const endpointOf = perRow(
-  ({ address, port, ports, weight, condition }): Endpoint => ({
+  ({ address, port, ports, weight, version, condition }): Endpoint => ({
     host: hostOf(address),
     port,
     ports,
     weight: srvWeight(weight),
+    version,
     usable: isInService(condition),
   }),
 );
 
-export function endpointsOf({ instances }: IndexedService): Endpoints {
-  return new Endpoints(Array.from(instances.values(), endpointOf));
+export function endpointsOf(service: IndexedService): Endpoints {
+  return new Endpoints(Array.from(service.instances.values(), endpointOf), ({ version }) => service.withholds(version));
 }
 
 /** Selects a port of an endpoint. Returns 0 if the endpoint has no such port. */
@@ -51,15 +54,20 @@ export interface Hosts {
 export class Endpoints {
   private found: Hosts | undefined;
 
-  constructor(private readonly all: readonly Endpoint[]) {}
+  constructor(
+    private readonly all: readonly Endpoint[],
+    private readonly isWithheld: (endpoint: Endpoint) => boolean,
+  ) {}
 
   get hosts(): Hosts {
     this.found ??= this.find();
     return this.found;
   }
 
-  usable(): Endpoint[] {
-    return this.all.filter(({ usable }) => usable);
+  /** Returns the endpoints that answer a query. */
+  select(matches: (endpoint: Endpoint) => boolean = () => true): readonly Endpoint[] {
+    const found = this.all.filter((endpoint) => endpoint.usable && endpoint.host && matches(endpoint));
+    return omitWithheld(found, this.isWithheld, () => true);
   }
 
   /** Whether any instance, usable or not, has a port with this lowercase name. */
@@ -84,7 +92,8 @@ export class Endpoints {
 
   private find(): Hosts {
     const sets = { ipv4: new Set<string>(), ipv6: new Set<string>(), name: new Set<string>() };
-    for (const { host, usable } of this.all) if (usable && host) sets[host.kind].add(host.text);
+    // Clients query both address families, so a withheld instance must not be the answer for one of them.
+    for (const { host } of this.select()) if (host) sets[host.kind].add(host.text);
     return { ipv4: [...sets.ipv4], ipv6: [...sets.ipv6], names: [...sets.name] };
   }
 }

@@ -118,9 +118,7 @@ class ReplyBuilder {
 
   private srv(endpoints: Endpoints, portOf: PortOf | undefined): Reply {
     if (!portOf) return this.empty();
-    const reachable = endpoints
-      .usable()
-      .filter((endpoint) => endpoint.host && portOf(endpoint) > 0 && isSrvPort(portOf(endpoint)));
+    const reachable = endpoints.select((endpoint) => portOf(endpoint) > 0 && isSrvPort(portOf(endpoint)));
     // Deduplicate, because instances may share an address and port, and records must be distinct (RFC 2181 §5).
     const answers = new Map<string, SrvRecord>();
     const additionals = new Map<string, AddressRecord>();

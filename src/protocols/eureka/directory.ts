@@ -3,6 +3,8 @@ import { isDeepStrictEqual } from 'node:util';
 import { RecentMap } from '../../base/collections/recent-map.js';
 import type { Key } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
+import { isInService } from '../../base/registry/condition.js';
+import { omitWithheld } from '../../base/registry/withheld.js';
 import { retainableVersion } from '../../core/machine/kv/values.js';
 import type { KeyVersion } from '../../core/model/key-version.js';
 import { namespacePrefix } from '../../core/model/registry-keys.js';
@@ -53,11 +55,15 @@ export class Directory implements IndexListener {
    */
   private readonly unfiltered = new Map<Key, Entry>();
   private filteredAt = '';
+  /** The instances that clients do not get because of a traffic split. The delta shows them as deleted. */
+  private readonly withheld = new Set<Key>();
+  /** The services whose entries in `withheld` may be outdated, by name. */
+  private readonly unsettled = new Map<string, IndexedService>();
   readonly feed: IndexFeed;
 
   constructor(
     index: ServiceIndex,
-    namespace: string,
+    private readonly namespace: string,
     private readonly vips: VipPolicy,
   ) {
     this.feed = index.feed(this);
@@ -76,15 +82,40 @@ export class Directory implements IndexListener {
     return this.listings.get(key);
   }
 
+  isWithheld({ key }: Listing): boolean {
+    return this.withheld.has(key);
+  }
+
   /** Returns the last state of a recently removed instance. */
   removedAt(key: Key): Listing | undefined {
     return this.removed.get(key);
   }
 
-  /** Expires old changes and reapplies the VIP policy. Call this before reading the listings. */
+  /** Expires old changes, and reapplies traffic splits and the VIP policy. Call this before reading the listings. */
   refresh(): void {
     this.expireOldChanges();
+    for (const service of this.unsettled.values()) this.applySplit(service);
+    this.unsettled.clear();
     if (this.unfiltered.size > 0 && this.filteredAt !== this.filterVersion) this.refilter();
+  }
+
+  /** The listeners are not notified, because Eureka peers get every instance. */
+  private applySplit(service: IndexedService): void {
+    if (!service.settings && this.withheld.size === 0) return;
+    const listings = [...service.instances.keys()].flatMap((key) => this.listings.get(key) ?? []);
+    const shown = new Set(omitWithheld(listings, ({ instance }) => service.withholds(instance.version), isUsable));
+    for (const listing of listings) {
+      if (shown.has(listing) !== this.isWithheld(listing)) continue;
+      if (!this.withheld.delete(listing.key)) this.withheld.add(listing.key);
+      this.addToDelta(this.changed, { ...listing, actionType: 'ADDED', atMs: performance.now() });
+    }
+  }
+
+  private unsettle(service: IndexedService): void {
+    const { namespace, service: name } = service.name;
+    if (namespace !== this.namespace) return;
+    if (service.instances.size > 0) this.unsettled.set(name, service);
+    else this.unsettled.delete(name);
   }
 
   private get filterVersion(): string {
@@ -118,7 +149,12 @@ export class Directory implements IndexListener {
       }
   }
 
-  onInstance(_service: IndexedService, row: InstanceRow, version: KeyVersion): void {
+  onSettings(service: IndexedService): void {
+    this.unsettle(service);
+  }
+
+  onInstance(service: IndexedService, row: InstanceRow, version: KeyVersion): void {
+    this.unsettle(service);
     const { key } = version;
     const before = this.listings.get(key);
     if (!key.startsWith(this.prefix) || before?.instance.revision === version.modRevision) return;
@@ -135,10 +171,12 @@ export class Directory implements IndexListener {
     this.note(this.changed, now, before);
   }
 
-  onGone(_service: IndexedService, key: Key): void {
+  onGone(service: IndexedService, key: Key): void {
+    this.unsettle(service);
     const before = this.listings.get(key);
     if (!before) return;
     this.listings.delete(key);
+    this.withheld.delete(key);
     this.unfiltered.delete(key);
     this.vips.countInstance(before.instance.service, -1);
     this.note(
@@ -149,12 +187,20 @@ export class Directory implements IndexListener {
   }
 
   private note(changes: Map<Key, Listing>, now: Listing, before: Listing | undefined): void {
-    this.changed.delete(now.key);
-    this.removed.delete(now.key);
-    changes.set(now.key, now);
-    this.generation++;
+    this.addToDelta(changes, now);
     for (const listener of this.listeners) listener(now, before);
   }
+
+  private addToDelta(changes: Map<Key, Listing>, now: Listing): void {
+    this.changed.delete(now.key);
+    this.removed.delete(now.key);
+    changes.set(now.key, this.isWithheld(now) ? { ...now, actionType: 'DELETED' } : now);
+    this.generation++;
+  }
+}
+
+export function isUsable({ instance }: Listing): boolean {
+  return isInService(instance.condition);
 }
 
 function compactEntryOf(version: KeyVersion, row: InstanceRow): Entry {

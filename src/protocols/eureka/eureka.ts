@@ -1,10 +1,12 @@
 /** Serves Eureka's REST API under /eureka (docs/compatibility/eureka.md), backed by one namespace of the registry. */
 
 import type { IncomingMessage, ServerResponse } from 'node:http';
+import type { Key } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
 import type { Log } from '../../base/log.js';
 import { prefixRange } from '../../base/ranges.js';
 import { ThrottledLog } from '../../base/throttled-log.js';
+import { SERVICE_ROOT } from '../../core/model/registry-keys.js';
 import { targetOf } from '../../net/http/target.js';
 import type { Calls } from '../../server/call/calls.js';
 import { KeepAliveBatcher } from '../../server/grpc/keep-alive.js';
@@ -70,7 +72,11 @@ export class Eureka {
     const sid = peers.length > 0 ? ownSid(replica.clusterId) : undefined;
     const vips = new VipPolicy(replica, namespace);
     const directory = new Directory(instances, namespace, vips);
-    const lists = new Lists(directory, sid, () => replica.machine.lastChange(prefixRange(directory.prefix)));
+    // A traffic split in the settings changes the delta too.
+    const sources = [directory.prefix, `${SERVICE_ROOT}${namespace}/` as Key].map(prefixRange);
+    const lists = new Lists(directory, sid, () =>
+      Math.max(...sources.map((range) => replica.machine.lastChange(range))),
+    );
     const batcher = new KeepAliveBatcher(replica);
     this.context = {
       namespace,

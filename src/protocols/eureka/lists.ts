@@ -10,11 +10,12 @@ import { SharedWork } from '../../base/async/shared-work.js';
 import { asBuffer } from '../../base/bytes.js';
 import { RecentMap } from '../../base/collections/recent-map.js';
 import { ResponseClaim } from '../../base/memory/process-memory.js';
+import { omitWithheld } from '../../base/registry/withheld.js';
 import { retainableValue } from '../../core/machine/kv/values.js';
 import { need } from '../../core/model/grant.js';
 import type { Permissions } from '../../core/model/permissions.js';
 import type { HttpResponse } from '../../server/http/http-call.js';
-import type { Directory, Listing } from './directory.js';
+import { type Directory, isUsable, type Listing } from './directory.js';
 import { type Format, json } from './formats.js';
 import { instanceInfo } from './instance-info.js';
 import { empty } from './request.js';
@@ -27,6 +28,8 @@ export interface ListQuery {
   readonly format: Format;
   readonly acceptsGzip: boolean;
   readonly permissions: Permissions;
+  /** True if a peer fetches the registry. It also gets the instances that a traffic split withholds. */
+  readonly isForPeer: boolean;
 }
 
 interface CacheEntry {
@@ -55,8 +58,8 @@ export class Lists {
 
   async response(query: ListQuery): Promise<HttpResponse> {
     this.directory.refresh();
-    const { kind, name, format, acceptsGzip, permissions } = query;
-    const key = `${kind} ${format.contentType} ${acceptsGzip} ${this.idOf(permissions)} ${name}`;
+    const { kind, name, format, acceptsGzip, permissions, isForPeer } = query;
+    const key = `${kind} ${format.contentType} ${acceptsGzip} ${isForPeer} ${this.idOf(permissions)} ${name}`;
     const cache: CacheEntry = this.cache.get(key) ?? {
       work: new SharedWork(() => this.oneAtATime.run(() => this.refresh(cache, query))),
     };
@@ -71,6 +74,8 @@ export class Lists {
   }
 
   private async refresh(cache: CacheEntry, query: ListQuery): Promise<HttpResponse> {
+    // Instances may have changed while this list waited for its turn.
+    this.directory.refresh();
     const { generation } = this.directory;
     if (cache.cached?.generation === generation) return cache.cached.response;
     const claim = new ResponseClaim();
@@ -82,7 +87,7 @@ export class Lists {
   private async make(query: ListQuery, claim: ResponseClaim): Promise<HttpResponse> {
     const { kind, format } = query;
     const isWanted = (listing: Listing) => matches(listing, query) && mayRead(query.permissions, listing);
-    const listed = this.directory.all.filter(isWanted);
+    const listed = this.applySplits(this.directory.all.filter(isWanted), query);
     const version = kind === 'delta' ? this.version() : 1;
     const applications = await this.write(
       kind === 'delta' ? this.directory.delta.filter(isWanted) : listed,
@@ -96,6 +101,14 @@ export class Lists {
       );
     const [application] = applications;
     return application === undefined ? empty(404) : encoded(format.document('application', application), query);
+  }
+
+  private applySplits(matches: Listing[], { kind, isForPeer }: ListQuery): Listing[] {
+    if (isForPeer) return matches;
+    const isWithheld = (listing: Listing) => this.directory.isWithheld(listing);
+    // The full registry must agree with the delta. The directory has already left each service its usable instances.
+    if (kind === 'all' || kind === 'delta') return matches.filter((listing) => !isWithheld(listing));
+    return [...omitWithheld(matches, isWithheld, isUsable)];
   }
 
   /** Encodes instances grouped by application, in the same order on every member. */

@@ -29,9 +29,9 @@ export function onList(kind: ListQuery['kind'], request: EurekaRequest, context:
         throw new QuorateError('NO_QUORUM', 'this member is cut off from the quorum; try another member');
       // Callers who may read every service share the same cached lists.
       const permissions = call.permissions.allows(all) ? Permissions.all : call.permissions;
-      call.settle(
-        lists.response({ kind, name, permissions, format: request.format, acceptsGzip: request.acceptsGzip }),
-      );
+      const { format, acceptsGzip, source } = request;
+      const isForPeer = kind === 'all' && source === 'peer';
+      call.settle(lists.response({ kind, name, permissions, format, acceptsGzip, isForPeer }));
     });
   if (kind === 'delta') call.after(pace.next(), respond);
   else respond();

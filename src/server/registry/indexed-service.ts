@@ -1,6 +1,8 @@
 import type { Key } from '../../base/ids.js';
+import { withheldVersions } from '../../base/registry/withheld.js';
 import { need, type RequiredPermission } from '../../core/model/grant.js';
 import type { KeyVersion } from '../../core/model/key-version.js';
+import { splitOf } from '../../core/model/service-settings.js';
 import type { InstanceRow } from './instance-row.js';
 
 export interface ServiceName {
@@ -30,8 +32,17 @@ export class IndexedService {
     return this.views.get(build) as View;
   }
 
+  /** Whether the traffic split gives the instances of this version no traffic. */
+  withholds(version: string): boolean {
+    return this.settings !== undefined && this.view(withheldOf).has(version);
+  }
+
   onChanged(revision: number): void {
     this.revision = Math.max(this.revision, revision);
     this.views = undefined;
   }
+}
+
+function withheldOf({ instances, settings }: IndexedService): ReadonlySet<string> {
+  return withheldVersions(instances.values(), splitOf(settings));
 }

@@ -78,6 +78,23 @@ describe('with three members', () => {
     expect((await agent.request('PUT agent/service/register', { Name: 'again' })).status).toBe(200);
   });
 
+  it('follows a traffic split in blocking queries and DNS', async () => {
+    const agent = await startAgent('split-1');
+    const { registry } = cluster.client();
+    for (const n of [1, 2]) {
+      const instance = { id: `v${n}`, version: `v${n}`, address: `127.0.0.${n}`, port: 80 };
+      await registry.grant({ namespace: 'default', service: 'canary', ...instance }, { ttlMs: 600_000 });
+    }
+    const addresses = async () =>
+      (await agent.resolver.resolve4('canary.service.consul').catch(() => [])).sort().join();
+    await until('both versions resolve', async () => (await addresses()) === '127.0.0.1,127.0.0.2');
+    const { index } = await agent.request('GET health/service/canary');
+    const blocked = agent.request(`GET health/service/canary?index=${index}`);
+    await registry.putService('default', 'canary', { routing: { split: [{ version: 'v2', percent: 0 }] } });
+    expect((await blocked).json).toMatchObject([{ Service: { ID: 'v1' } }]);
+    await until('only v1 resolves', async () => (await addresses()) === '127.0.0.1');
+  });
+
   it('runs checks on its host, and keeps them and the sessions across a restart', async () => {
     let status = 200;
     const target = createServer((_request, response) => response.writeHead(status).end('local'));

@@ -64,6 +64,29 @@ describe.concurrent('an imported Service', () => {
     await expect.poll(() => slicesOf(site)).toEqual([]);
   });
 
+  test('has no ready endpoint that the split gives no traffic, unless no other can be used', async ({
+    site,
+    expect,
+  }) => {
+    const { registry } = site.admin;
+    const split = (percent: number) =>
+      registry.putService(site.name, 'db', { routing: { split: [{ version: 'v2', percent }] } });
+    await split(0);
+    const stable = await site.outside('a', '10.2.0.1', { version: 'v1' });
+    await site.outside('b', '10.2.0.2', { version: 'v2' });
+    await site.outside('skipped', 'db.invalid', { version: 'v1' });
+    site.service('db', imported);
+    site.start();
+    await expect.poll(() => readyOf(site)).toEqual(['10.2.0.1']);
+    expect(writesOf(site).filter(({ collection }) => collection.includes('endpointslices'))).toHaveLength(1);
+    await split(5);
+    await expect.poll(() => readyOf(site)).toEqual(['10.2.0.1', '10.2.0.2']);
+    await split(0);
+    await expect.poll(() => readyOf(site)).toEqual(['10.2.0.1']);
+    await registry.deregister(stable);
+    await expect.poll(() => readyOf(site)).toEqual(['10.2.0.2']);
+  });
+
   test('keeps each endpoint in its slice, and is not rewritten by a restart', async ({ site, expect }) => {
     const instances = await Promise.all(
       Array.from({ length: 205 }, (_, i) => site.outside(`i${i}`, `10.2.0.${i + 1}`)),

@@ -55,6 +55,20 @@ async function start(listed: readonly object[] = []) {
   return { ...member, peer, heard: received, logged, audited };
 }
 
+it('a peer gets the instances that a traffic split withholds from clients', async () => {
+  const { native, registry, rest, heard } = await start();
+  const split = (percent: number) =>
+    registry.putService('default', 'db', { routing: { split: [{ version: 'v2', percent }] } });
+  await split(0);
+  for (const version of ['v1', 'v2']) await native('db', version, { version });
+  expect(await heard()).toEqual(['Register v1', 'Register v2']);
+  for (const percent of [5, 0]) {
+    await split(percent);
+    expect(await rest.listed()).toHaveLength(percent > 0 ? 3 : 2);
+  }
+  expect(await heard()).toEqual([]);
+});
+
 const task = (action: string, id: string, more: object = {}) => ({
   action,
   appName: 'WEB',

@@ -1,6 +1,7 @@
 /** Reads a catalog through Consul's API, normalized so that Consul's and the cluster's catalogs can be compared. */
 import * as z from 'zod';
 import { membersService } from '../../../core/model/agent-record.js';
+import { ignoreSplitParameter } from '../../../wire/agent.js';
 import { type Blocking, type ConsulServer, pathOf } from './consul-server.js';
 import { listOf, orElse, text } from './json.js';
 import { digestOf } from './state.js';
@@ -92,7 +93,7 @@ export async function readCatalog(server: ConsulServer): Promise<Catalog> {
   const servers = new Set<string>();
   const mixedSpellings = new Set<string>();
   await forEachConcurrently(names, async (name) => {
-    const response = await server.get(`health/service/${pathOf(name)}`, entriesSchema);
+    const response = await server.get(`health/service/${pathOf(name)}?${ignoreSplitParameter}`, entriesSchema);
     filtered ||= response.filtered;
     for (const { Node: node, Service: service, Checks: checks } of response.found) {
       const own = checks.filter(({ ServiceID }) => ServiceID !== '');

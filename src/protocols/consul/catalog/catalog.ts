@@ -1,9 +1,11 @@
 import { jsonList, jsonObject } from '../../../base/json/json-pieces.js';
+import { omitWithheld } from '../../../base/registry/withheld.js';
+import { ignoreSplitParameter } from '../../../wire/agent.js';
 import type { ConsulRequest, Json } from '../http/request.js';
 import { filterIn } from '../queries/filter.js';
 import type { Endpoints } from '../router.js';
 import { type Located, serveNodes, serveServices } from './reading.js';
-import { byNodeAndId, catalogServiceJson, type NodeView, nodeJson, serviceJson } from './views.js';
+import { byNodeAndId, catalogServiceJson, checksFor, type NodeView, nodeJson, serviceJson } from './views.js';
 
 export const catalogEndpoints: Endpoints = {
   'catalog/services': { GET: onServices },
@@ -38,10 +40,35 @@ function onService(request: ConsulRequest): void {
   const { datacenter } = request.settings;
   const filter = filterIn(request);
   serveServices(request, request.nameOf('service'), (located) =>
-    jsonList(matchingInstances(request, located), ({ node, service }) =>
+    listInstances(request, located, ({ node, service }) =>
       jsonIfSelected(catalogServiceJson(node, service, datacenter), filter),
     ),
   );
+}
+
+/**
+ * Yields the list from which a client picks an instance to call.
+ * @param toJson returns undefined for an instance that the query does not select
+ */
+export function* listInstances(
+  request: ConsulRequest,
+  located: readonly Located[],
+  toJson: (located: Located) => string | undefined,
+): Generator<string> {
+  const isWithheld = (each: Located) => each.isWithheld === true;
+  let listed = matchingInstances(request, located);
+  if (listed.some(isWithheld) && !request.has(ignoreSplitParameter)) {
+    const selected: Located[] = [];
+    for (const each of listed) {
+      if (toJson(each) !== undefined) selected.push(each);
+      // Lets the loop be sliced.
+      yield '';
+    }
+    listed = omitWithheld(selected, isWithheld, ({ node, service }) =>
+      checksFor(node, service).every(({ status }) => status !== 'critical'),
+    );
+  }
+  yield* jsonList(listed, toJson);
 }
 
 export function jsonIfSelected(item: Json, filter: ReturnType<typeof filterIn>): string | undefined {

@@ -7,7 +7,7 @@ import { ownServices } from '../agent/agent-reads.js';
 import type { ConsulRequest } from '../http/request.js';
 import { filterIn } from '../queries/filter.js';
 import type { Endpoints } from '../router.js';
-import { jsonIfSelected, matchingInstances, nodeFilterIn } from './catalog.js';
+import { jsonIfSelected, listInstances, matchingInstances, nodeFilterIn } from './catalog.js';
 import { serveNodes, serveServices } from './reading.js';
 import { serviceNamed, someService } from './service-permissions.js';
 import {
@@ -88,7 +88,7 @@ function onService(request: ConsulRequest): void {
   const onlyPassing = request.isTrue('passing');
   const filter = filterIn(request);
   serveServices(request, name, (located) =>
-    jsonList(matchingInstances(request, located), ({ node, service }) => {
+    listInstances(request, located, ({ node, service }) => {
       // Spring Cloud Consul calls every listed instance by default, so its caches would outlast the drain.
       if (service.isDraining) return undefined;
       const checks = checksFor(node, service);

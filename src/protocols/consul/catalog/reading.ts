@@ -3,14 +3,18 @@
 import { QuorateError } from '../../../base/errors.js';
 import type { Key } from '../../../base/ids.js';
 import { prefixRange } from '../../../base/ranges.js';
+import type { VersionShare } from '../../../base/registry/traffic.js';
+import { withheldVersions } from '../../../base/registry/withheld.js';
 import { parseAddress } from '../../../base/settings/address.js';
+import { currentVersion } from '../../../core/machine/kv/range-query.js';
 import type { StateMachine } from '../../../core/machine/state-machine.js';
 import { membersService } from '../../../core/model/agent-record.js';
 import { need, type RequiredPermission } from '../../../core/model/grant.js';
 import { instancePermission } from '../../../core/model/instance-permission.js';
 import type { ReadFilter } from '../../../core/model/read-filter.js';
-import { namespacePrefix, servicePrefix } from '../../../core/model/registry-keys.js';
+import { namespacePrefix, servicePrefix, settingsKey } from '../../../core/model/registry-keys.js';
 import { isSanitized, sanitizeName } from '../../../core/model/sanitize-name.js';
+import { splitOf } from '../../../core/model/service-settings.js';
 import { scan } from '../../../server/paging/scan.js';
 import { noteReader } from '../../../server/registry/note-reader.js';
 import { encodeJson } from '../http/json-text.js';
@@ -25,6 +29,8 @@ import { type NodeView, nodeOf, nodeOfRecord, nodeOfVersion, type ServiceView, s
 export interface Located {
   readonly node: NodeView;
   readonly service: ServiceView;
+  /** True if the traffic split gives the instance no traffic. Set only in a query for one service. */
+  readonly isWithheld?: boolean;
 }
 
 /** Returns the key prefix of a service's instances. */
@@ -74,12 +80,28 @@ export function serveServices(
   const refresh = { protocol: 'Consul', pollMs: 'observed', waits: Number(request.text('index')) > 0 } as const;
   if (service !== undefined) noteReader(request.call.caller, { namespace, service }, refresh);
   const prefix = service === undefined ? rangeOfAll(request) : servicePrefix(namespace, service);
-  const query = filteredQuery(request, toRead, { body: [...render([])].join('') }, (machine, found, readable) =>
+  const settings = service === undefined ? undefined : { key: settingsKey(namespace, service), end: undefined };
+  const query = filteredQuery(request, toRead, { body: [...render([])].join('') }, (machine, found, readable) => {
+    const split = splitOf(settings && currentVersion(machine, settings.key));
+    const settingsIndex = settings ? machine.lastChange(settings) : 0;
     readServices(request, machine, prefix, readable, (services, index) =>
-      encodeResult(request, index, render(services), found),
-    ),
+      encodeResult(request, Math.max(index, settingsIndex), render(markWithheld(services, split)), found),
+    );
+  });
+  const ranges = [prefixRange(prefix), allNodes, ...(settings ? [settings] : [])];
+  serveBlockingQuery(request, ranges, query, `${request.queryKey} ${prefix}`);
+}
+
+function markWithheld(located: readonly Located[], split: readonly VersionShare[]): readonly Located[] {
+  if (split.length === 0) return located;
+  const withheld = withheldVersions(
+    located.flatMap(({ service }) => service.row ?? []),
+    split,
   );
-  serveBlockingQuery(request, [prefixRange(prefix), allNodes], query, `${request.queryKey} ${prefix}`);
+  return located.map((each) => {
+    const { row } = each.service;
+    return row && withheld.has(row.version) ? { ...each, isWithheld: true } : each;
+  });
 }
 
 /**

@@ -19,6 +19,7 @@ import { healthName, statusName } from '../../../core/model/instance-status.js';
 import type { KeyVersion } from '../../../core/model/key-version.js';
 import { fieldsFrom } from '../../../core/model/protocol-fields.js';
 import { intervalOf, timeoutOf, typeOf } from '../../../foreign/consul/definitions.js';
+import { type InstanceRow, rowOf } from '../../../server/registry/instance-row.js';
 import { readInstance } from '../../../server/registry/stored-instance.js';
 import { InstanceStatus } from '../../../wire/proto/gen/quorate/v1/InstanceStatus.js';
 import type { Instance } from '../../../wire/proto/gen/quorate.js';
@@ -36,6 +37,8 @@ export interface ServiceView {
   readonly port: number;
   readonly meta: Readonly<Record<string, string>>;
   readonly isDraining: boolean;
+  /** Undefined for the members, which are not instances of the registry. */
+  readonly row?: InstanceRow;
   readonly checks: readonly CheckView[];
   readonly createIndex: number;
   readonly modifyIndex: number;
@@ -95,6 +98,7 @@ function buildView(version: KeyVersion): ServiceView {
     port,
     meta,
     isDraining: instance.status === InstanceStatus.DRAINING,
+    row: rowOf(instance),
     checks: [...(maintenance ? [maintenance] : []), ...checks].map((check) => ({ ...check, ...of })).sort(byId),
     createIndex,
     modifyIndex,

@@ -27,6 +27,9 @@ export interface ConsulEndpoint {
   /** The `Ports` of a Consul registration. */
   readonly ports?: readonly ServicePort[] | undefined;
   readonly weight: number;
+  /** The registry's service and the instance's version. Members have neither. */
+  readonly indexed?: IndexedService;
+  readonly version?: string;
 }
 
 interface Listed extends ConsulEndpoint {
@@ -92,6 +95,8 @@ export class ConsulDirectory {
       port: row.port,
       ports: agent?.ports,
       weight: isWarning ? warning : passing,
+      indexed: service,
+      version: row.version,
       usable,
     };
     this.all.set(version.key, listed);

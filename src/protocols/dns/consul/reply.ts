@@ -1,4 +1,5 @@
 import { type Host, hostOf, isHostName } from '../../../base/registry/host.js';
+import { omitWithheld } from '../../../base/registry/withheld.js';
 import { membersService, type NodeRecord } from '../../../core/model/agent-record.js';
 import { hexOf } from '../../../foreign/dns/addresses.js';
 import { Type } from '../../../foreign/dns/query.js';
@@ -105,7 +106,11 @@ class ReplyBuilder {
   }
 
   private forService(all: readonly ConsulEndpoint[], portName: string | undefined): Reply {
-    const endpoints = portName === undefined || this.type !== Type.SRV ? all : atPort(all, portName);
+    const endpoints = omitWithheld(
+      portName === undefined || this.type !== Type.SRV ? all : atPort(all, portName),
+      ({ indexed, version = '' }) => indexed?.withholds(version) === true,
+      ({ host }) => host !== undefined,
+    );
     // A service without healthy instances is treated as nonexistent (NXDOMAIN).
     if (endpoints.length === 0) return this.reply.nxdomain();
     if (this.type === Type.SRV) return this.srv(endpoints);

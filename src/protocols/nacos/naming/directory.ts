@@ -7,6 +7,7 @@ import type { Key } from '../../../base/ids.js';
 import { jsonList } from '../../../base/json/json-pieces.js';
 import { isRemote } from '../../../base/registry/origin.js';
 import { preferred } from '../../../base/registry/traffic.js';
+import { omitWithheld } from '../../../base/registry/withheld.js';
 import type { KeyVersion } from '../../../core/model/key-version.js';
 import { isSanitized } from '../../../core/model/sanitize-name.js';
 import type { Replica } from '../../../replica/types.js';
@@ -57,7 +58,10 @@ interface Element {
   readonly key: Key;
   readonly enabled: boolean;
   readonly cluster: string;
+  readonly version: string;
   readonly healthy: boolean;
+  /** Clients never call an instance with weight 0. */
+  readonly hasWeight: boolean;
   readonly isRemote: boolean;
   /** True if the instance is reported as healthy only because of panic mode. */
   readonly isProtected: boolean;
@@ -124,6 +128,10 @@ export class Directory implements IndexListener {
     this.onChange(pathOf(service.name));
     this.links.end(key);
     this.heartbeats.set(key, undefined);
+  }
+
+  onSettings(service: IndexedService): void {
+    this.onChange(pathOf(service.name));
   }
 
   tick(): void {
@@ -200,17 +208,22 @@ export class Directory implements IndexListener {
 
   /** Sorted, so that all members return the same list. */
   private *encode(
-    { clusters, healthyOnly }: ListQuery,
+    { service: ref, clusters, healthyOnly }: ListQuery,
     elements: readonly Element[],
     threshold: number,
   ): Steps<EncodedHosts> {
     const wanted = new Set(clusters.split(',').flatMap((cluster) => cluster.trim() || []));
-    const all = elements.filter(({ enabled, cluster }) => enabled && (wanted.size === 0 || wanted.has(cluster)));
+    const service = this.index.service(ref);
+    const all = omitWithheld(
+      elements.filter(({ enabled, cluster }) => enabled && (wanted.size === 0 || wanted.has(cluster))),
+      ({ version }) => service.withholds(version),
+      ({ healthy, hasWeight }) => healthy && hasWeight,
+    );
     const healthy = all.filter((each) => each.healthy);
     // Like panic mode, the threshold does not apply while there is a healthy remote instance to call.
     const isAtThreshold =
       threshold > 0 && healthy.length / all.length <= threshold && !healthy.some((each) => each.isRemote);
-    const listed = healthyOnly && !isAtThreshold ? healthy : all;
+    const listed = healthyOnly && !isAtThreshold ? healthy : [...all];
     if (listed.length === 0) return noHosts;
     listed.sort((a, b) => (a.key < b.key ? -1 : 1));
     const parts = yield* encodeText(jsonList(listed, ({ json }) => (isAtThreshold ? asHealthy(json) : json)));
@@ -272,7 +285,9 @@ export class Directory implements IndexListener {
     const healthy = host.healthy || isProtected;
     const json = JSON.stringify(hostJson({ ...host, healthy }, service));
     const { enabled, clusterName: cluster } = host;
-    return { key, enabled, healthy, cluster, isProtected, isRemote: isRemote(row), json, state };
+    const { version } = row;
+    const hasWeight = host.weight > 0;
+    return { key, enabled, healthy, hasWeight, cluster, version, isProtected, isRemote: isRemote(row), json, state };
   }
 
   private invalidate(key: Key): void {

@@ -1,6 +1,7 @@
 /** Consul ignores case in the catalog's names, and its CLI takes a namespace and a partition from the environment. */
 import { beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { ConsulApi } from '../../../protocols/consul/consul-api.js';
+import { register } from '../../../support/registered.js';
 import { until } from '../../../support/until.js';
 import type { FakeNode } from './fake-consul.js';
 import { ImportFixture } from './fixture.js';
@@ -46,6 +47,16 @@ it('keeps the nodes and services of a case-sensitive source apart', async () => 
   const from = `127.0.0.1:${source.api.server.port}`;
   expect(await test.command(['--from-consul', from, '--state', test.stateFile])).toEqual(equal);
   expect(await passing()).toEqual(['web01']);
+});
+
+it('copies and compares the instances that a traffic split withholds', async () => {
+  const { replica } = test.cluster.api;
+  test.consul.setNode('a', running('web'));
+  register(replica, { namespace: 'default', service: 'web', version: 'v2' });
+  const json = Buffer.from(JSON.stringify({ routing: { split: [{ version: 'v2', percent: 100 }] } }));
+  replica.apply({ kind: 'putService', namespace: 'default', service: 'web', json, ifVersion: undefined });
+  expect(await test.run()).toEqual(equal);
+  expect(await passing()).toEqual(['ip-10-0-0-1']);
 });
 
 it('reports a service that Consul has under two spellings, until it has one', async () => {

@@ -1,4 +1,4 @@
-/** The settings of one service in one cluster, as far as the failover rule needs them. */
+/** The settings of one service in one cluster, as far as the syncs need them. */
 import type { VersionShare } from '../../base/registry/traffic.js';
 import type { CallOptions } from '../../client/options.js';
 import type { RegistryClient } from '../../client/registry/registry.js';
