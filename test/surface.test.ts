@@ -32,7 +32,7 @@ it('adds a command, flag, setting or route only by decision', () => {
     commands: 168,
     globalFlags: 12,
     flags: 757,
-    settings: 95,
+    settings: 96,
     routes: 125,
   });
 });

@@ -227,6 +227,9 @@ consul:
   datacenter: dc1
   # Namespace of the services that Consul clients register. Default: default
   namespace: default
+  # Ignore a namespace, admin partition or peer that is not supported, instead of rejecting the request. Clients that name
+  # different ones then share their data. Default: false
+  # ignoreScopes: false
   # Maximum number of connections from one IP address to `consul.address`. Default: 200
   connections: 200
   # Show the documents of namespaces as read-only keys (docs/compatibility/consul.md). Each mount has a `prefix` and a

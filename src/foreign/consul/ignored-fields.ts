@@ -13,51 +13,36 @@ interface Fields {
 }
 
 const noMesh = 'there is no service mesh';
-const onePartition = 'there are no admin partitions';
-const noPeering = 'there is no cluster peering';
 const noLocality = 'there is no locality-aware routing';
 const tokenElsewhere = "only the request's own token is used";
 
-const scope: Fields = { Namespace: 'specify the namespace with ?ns= or X-Consul-Namespace', Partition: onePartition };
 const check: Fields = {
-  ...scope,
   OSService: 'operating system services cannot be checked',
   Shell: 'scripts run without a shell',
   OutputMaxSize: 'the size limit for check output is fixed',
   Token: tokenElsewhere,
 };
-const catalogCheck: Fields = {
-  ...scope,
-  Definition: 'checks registered in the catalog are not run',
-  PeerName: noPeering,
-};
+const catalogCheck: Fields = { Definition: 'checks registered in the catalog are not run' };
 const service: Fields = {
-  ...scope,
   Connect: { SidecarService: noMesh, Native: noMesh, Proxy: noMesh },
   SidecarService: noMesh,
   Proxy: noMesh,
   SocketPath: 'services are reached by address and port only',
   Locality: noLocality,
-  PeerName: noPeering,
   Token: tokenElsewhere,
 };
-const node: Fields = { Partition: onePartition, Locality: noLocality, PeerName: noPeering };
+const node: Fields = { Locality: noLocality };
 
 const fieldsByPath = new Map<string, Fields>([
   ['agent/service/register', { ...service, Check: check, Checks: check }],
   ['agent/check/register', check],
-  ['catalog/register', { ...scope, ...node, Service: service, Check: catalogCheck, Checks: catalogCheck }],
-  ['catalog/deregister', { ...scope, PeerName: noPeering }],
-  ['session/create', scope],
+  ['catalog/register', { ...node, Service: service, Check: catalogCheck, Checks: catalogCheck }],
   ['txn', { Node: { Node: node }, Service: { Service: service }, Check: { Check: catalogCheck } }],
 ]);
 
 export const ignoredParameters = new Map([
   ['near', 'results are not sorted by round-trip time'],
   ['cached', 'there is no agent cache'],
-  ['partition', onePartition],
-  ['peer', noPeering],
-  ['sameness-group', noPeering],
   ['segment', 'there are no network segments'],
   ['merge-central-config', noMesh],
 ]);
@@ -78,11 +63,11 @@ interface IgnoredField {
 }
 
 /** @param path the endpoint, after /v1/ */
-export function ignoredFields(path: string, body: unknown, namespace: string): Iterable<IgnoredField> {
-  return visit(body, fieldsByPath.get(path) ?? {}, '', namespace);
+export function ignoredFields(path: string, body: unknown): Iterable<IgnoredField> {
+  return visit(body, fieldsByPath.get(path) ?? {}, '');
 }
 
-function* visit(value: unknown, fields: Fields, prefix: string, namespace: string): Generator<IgnoredField> {
+function* visit(value: unknown, fields: Fields, prefix: string): Generator<IgnoredField> {
   const names = new Map(Object.keys(fields).map((name) => [folded(name), name]));
   for (const object of Array.isArray(value) ? value : [value]) {
     if (!isObject(object)) continue;
@@ -92,10 +77,9 @@ function* visit(value: unknown, fields: Fields, prefix: string, namespace: strin
       const name = names.get(folded(key));
       const rule = name && fields[name];
       if (!name || !rule || given === null) continue;
-      if (typeof rule !== 'string') yield* visit(given, rule, `${prefix}${name}.`, namespace);
+      if (typeof rule !== 'string') yield* visit(given, rule, `${prefix}${name}.`);
       // An empty SidecarService asks for a sidecar with default settings.
-      else if (name === 'SidecarService' || !(isZero(given) || isDefaultScope(namespace, name, given)))
-        yield { field: prefix + name, sentAs: key, reason: rule };
+      else if (name === 'SidecarService' || !isZero(given)) yield { field: prefix + name, sentAs: key, reason: rule };
     }
   }
 }
@@ -104,12 +88,4 @@ function* visit(value: unknown, fields: Fields, prefix: string, namespace: strin
 function isZero(value: unknown, depth = 0): boolean {
   if (typeof value !== 'object' || value === null) return !value;
   return depth < maxDepth && Object.values(value).every((each) => isZero(each, depth + 1));
-}
-
-/**
- * Whether the field specifies the namespace or partition that applies anyway, in which case ignoring it is harmless.
- */
-export function isDefaultScope(namespace: string, name: string, value: unknown): boolean {
-  if (name === 'Namespace') return value === namespace;
-  return folded(name) === 'partition' && (value === 'default' || value === '');
 }

@@ -309,6 +309,7 @@ const consul = section({
   namespace: name.default('default'),
   connections: count(1).default(limits.consulConnections),
   mounts: mounts.optional(),
+  ignoreScopes: z.boolean({ error: 'must be true or false' }).default(false),
 });
 
 /** The error message omits the URL, because it may contain a password. */

@@ -122,6 +122,7 @@ export interface Settings {
     /** Namespace of the Consul services. */
     readonly namespace: string;
     readonly mounts?: SettingsFile['consul']['mounts'];
+    readonly ignoreScopes: boolean;
     /** Maximum number of connections from one IP address to `address`. */
     readonly connections: number;
   };

@@ -45,7 +45,7 @@ export function reportUnusedKeys(
   checks: readonly JsonObject[],
   ignore: Ignore,
 ): void {
-  for (const { field, sentAs, reason } of ignoredFields(`agent/${kind}/register`, JSON.parse(body), ''))
+  for (const { field, sentAs, reason } of ignoredFields(`agent/${kind}/register`, JSON.parse(body)))
     ignore(`${kind}.${field.replace(/\w+$/, '').replace('Checks.', 'check.').toLowerCase()}${sentAs}`, reason);
   const report = (path: string, object: unknown, isUnused: (key: string) => boolean, reason: string): void => {
     for (const [key, value] of Object.entries(isObject(object) ? object : {}))

@@ -25,7 +25,7 @@ import { MemberError, type MemberRequest, type Members, reasonIn } from './membe
 import { isServiceQuery, type ServiceQueries } from './service-queries.js';
 
 /** Other headers are dropped, so that a caller cannot name another host or select other credentials. */
-const forwardedHeaders = ['x-consul-token', 'x-consul-namespace', 'accept'];
+const forwardedHeaders = ['x-consul-token', 'x-consul-namespace', 'x-consul-partition', 'accept'];
 const hopByHopHeaders = new Set(['connection', 'keep-alive', 'transfer-encoding']);
 /** Writes that have the same effect and response when they are repeated. */
 const idempotentWrite =

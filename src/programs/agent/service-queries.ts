@@ -64,6 +64,8 @@ export class ServiceQueries {
     for (const name of deliveryParameters) parameters.delete(name);
     parameters.sort();
     const credentials = [headers.authorization, headers['x-consul-token'], headers['x-consul-namespace']];
+    // Appended only if present, so that other keys still match the cache file.
+    if (headers['x-consul-partition']) credentials.push(headers['x-consul-partition']);
     const key = `http ${hash('sha256', JSON.stringify([path, `${parameters}`, ...credentials]), 'base64')}`;
     const request = { key, path, query, headers, maxAgeMs };
     const response = index > 0 ? await this.block(request, index, caller) : await this.read(request);

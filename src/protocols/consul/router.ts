@@ -10,6 +10,7 @@ import type { HttpMethod, HttpServer } from '../../server/http/http-server.js';
 import { errorResponse } from './errors.js';
 import type { IgnoredInput } from './http/ignored-input.js';
 import { ConsulRequest, type ConsulSettings } from './http/request.js';
+import { checkScopes } from './http/scopes.js';
 import { unsupportedMessage } from './http/unsupported-endpoints.js';
 import { SharedResponses } from './queries/shared-responses.js';
 
@@ -78,6 +79,7 @@ export class Router {
     else {
       const serve = (body: Buffer): void => {
         const parsed = new ConsulRequest(call, this.settings, this.responses, found.path, found.name, body);
+        checkScopes(parsed);
         call.onSent = (status) => status === 200 && this.ignored.warnAbout(parsed);
         handler(parsed);
       };

@@ -81,7 +81,7 @@ export const consulOperations: readonly Operation[] = [
   call('GET /v1/agent/service/{id}', { id: 'consul-$n' }, ofService),
   call('GET /v1/agent/service/{id}', { id: 'consul-$n', query: { hash: 'stale', wait: '1s' } }, ofService),
   call('PUT /v1/agent/service/register', {
-    query: { partition: 'other' },
+    query: { partition: 'default' },
     body: { Name: 'consul-$n', SocketPath: '/run/web', Connect: { SidecarService: {} }, Proxy: { Mode: 'direct' } },
   }),
   call('GET /v1/agent/members', { query: { wan: 1 } }),

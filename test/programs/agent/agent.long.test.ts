@@ -78,6 +78,15 @@ describe('with three members', () => {
     expect((await agent.request('PUT agent/service/register', { Name: 'again' })).status).toBe(200);
   });
 
+  it('passes on a scope that the members reject, from a request or a file', async () => {
+    const files = { 'a.json': JSON.stringify({ service: { name: 'scoped', partition: 'team' } }) };
+    const agent = await startAgent('scope-1', '--config-dir', directoryWith('scopes', files));
+    await until('the file is rejected', () => agent.output.includes('Unsupported scope in Partition'));
+    for (const line of ['PUT kv/scoped', 'GET health/service/scoped'])
+      expect((await agent.request(line, undefined, { 'x-consul-partition': 'team' })).status).toBe(400);
+    expect((await agent.request('PUT kv/scoped?ns=team')).status).toBe(400);
+  });
+
   it('follows a traffic split in blocking queries and DNS', async () => {
     const agent = await startAgent('split-1');
     const { registry } = cluster.client();

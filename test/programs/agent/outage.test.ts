@@ -58,8 +58,13 @@ async function start() {
     const services = new ServiceQueries(members, session, cache);
     const dns = new ClusterDns(members, session, { headers: () => ({ authorization: 'Bearer own' }) }, cache);
     return {
-      get: (query = '', token = 'secret') =>
-        services.serve('/v1/health/service/web', query, { 'x-consul-token': token }, new AbortController().signal),
+      get: (query = '', token = 'secret', headers = {}) =>
+        services.serve(
+          '/v1/health/service/web',
+          query,
+          { ...headers, 'x-consul-token': token },
+          new AbortController().signal,
+        ),
       async resolve(name: string, id = 1, transport: 'udp' | 'tcp' = 'udp') {
         const message = queryFor(name, 'A', { id });
         const response = await dns.resolve(present(readQuery(message), 'it is a query'), message, transport);
@@ -77,6 +82,14 @@ async function start() {
     ...agentWith(new ResponseCache(undefined, silentLog)),
   };
 }
+
+it('does not serve a cached response for another partition', async () => {
+  const { get, behavior } = await start();
+  await get();
+  behavior.status = 500;
+  expect((await get('', 'secret', { 'x-consul-partition': 'team' })).status).toBe(500);
+  expect((await get()).status).toBe(200);
+});
 
 it('drops its saved responses once another cluster responds at its endpoints', async () => {
   const { agentWith, behavior, address } = await start();

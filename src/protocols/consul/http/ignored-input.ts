@@ -2,13 +2,9 @@
 
 import type { Log } from '../../../base/log.js';
 import { ThrottledLog } from '../../../base/throttled-log.js';
-import {
-  ignoredFields,
-  ignoredParameters,
-  isDefaultScope,
-  mayHaveIgnoredFields,
-} from '../../../foreign/consul/ignored-fields.js';
+import { ignoredFields, ignoredParameters, mayHaveIgnoredFields } from '../../../foreign/consul/ignored-fields.js';
 import type { ConsulRequest } from './request.js';
+import { unsupportedScopes } from './scopes.js';
 
 /** Detects catalog operations in a txn. Most transactions have only KV operations and are not worth parsing twice. */
 const catalogOperation = /"(?:node|service|check)"\s*:/i;
@@ -26,15 +22,16 @@ export class IgnoredInput {
    * request, whose body is valid JSON.
    */
   warnAbout(request: ConsulRequest): void {
-    for (const [name, value] of request.call.query) {
+    if (request.settings.ignoreScopes)
+      for (const { field, reason } of unsupportedScopes(request)) this.warn(request, field, field, reason);
+    for (const name of request.call.query.keys()) {
       const reason = ignoredParameters.get(name);
-      if (reason !== undefined && !isDefaultScope(request.namespace, name, value))
-        this.warn(request, `?${name}`, name, reason);
+      if (reason !== undefined) this.warn(request, `?${name}`, name, reason);
     }
     if (!mayHaveIgnoredFields(request.path) || request.body.length === 0) return;
     const json = request.body.toString();
     if (request.path === 'txn' && !catalogOperation.test(json)) return;
-    for (const { field, sentAs, reason } of ignoredFields(request.path, JSON.parse(json), request.namespace))
+    for (const { field, sentAs, reason } of ignoredFields(request.path, JSON.parse(json)))
       this.warn(request, field, sentAs, reason);
   }
 

@@ -25,6 +25,8 @@ export interface ConsulSettings {
   /** The namespace that services are in if the request does not specify one. */
   readonly namespace: string;
   readonly mounts?: readonly Mount[];
+  /** Whether to serve a request that names an unsupported scope as if it named none. */
+  readonly ignoreScopes?: boolean;
 }
 
 /** The calling host, which the agent API treats as a Consul node. */

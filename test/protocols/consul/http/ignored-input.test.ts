@@ -19,15 +19,12 @@ it.each([
   ['SocketPath', register, { socket_path: '/run/secret' }],
   ['Proxy', register, { Proxy: { DestinationServiceName: 'secret' } }],
   ['Locality', register, { Locality: { Zone: 'secret' } }],
-  ['Partition', register, { Partition: 'secret' }],
-  ['Namespace', register, { Namespace: 'secret' }],
   ['Token', register, { Token: 'secret' }],
   ['Checks.OSService', register, { Checks: [{ TTL: '1h', os_service: 'secret' }] }],
   ['Check.Body', register, { Check: { TTL: '1h', Body: 'secret' } }],
   ['Shell', 'agent/check/register', { TTL: '1h', Shell: 'secret' }],
   ['Service.SocketPath', 'catalog/register', { ...node, Service: { Service: 'web', SocketPath: '/run/secret' } }],
   ['Check.Definition', 'catalog/register', { ...node, Check: { Name: 'c', Definition: { TCP: 'secret:1' } } }],
-  ['?partition', `${register}?partition=secret`, {}],
 ])('warns once about %s, without its value', async (field, path, body) => {
   for (let i = 0; i < 2; i++) expect((await consul.put(path, { Name: 'web', ...body })).status).toBe(200);
   expect(warnings).toMatchObject([[{ field }, expect.stringContaining(`ignoring ${field} `)]]);
@@ -35,8 +32,8 @@ it.each([
 });
 
 it('warns about each ignored parameter of a read', async () => {
-  await consul.get('health/service/web?near=_agent&peer=other&passing');
-  expect(warnings).toMatchObject(['?near', '?peer'].map((field) => [{ field }, expect.any(String)]));
+  await consul.get('health/service/web?near=_agent&segment=other&passing');
+  expect(warnings).toMatchObject(['?near', '?segment'].map((field) => [{ field }, expect.any(String)]));
 });
 
 it('does not warn about zero values, the default scope, or a rejected request', async () => {
