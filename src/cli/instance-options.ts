@@ -2,7 +2,7 @@
 import { type Command, InvalidArgumentError } from 'commander';
 import type { Address } from '../base/settings/address.js';
 import type { InstanceData } from '../client/registry/instance.js';
-import { pair, port as portNumber, positive } from '../terminal/parse.js';
+import { count, pair, port as portNumber } from '../terminal/parse.js';
 import { type CheckOptions, checksOf } from './check-options.js';
 
 export interface InstanceOptions extends CheckOptions {
@@ -22,10 +22,19 @@ export function addInstanceOptions(command: Command): Command {
       'name the main port, or add another port such as metrics=9090 (repeatable)',
       namedPort,
     )
-    .option('--weight <n>', 'load-balancing weight, 1 to 10000 (default: 100)', positive)
+    .option('--weight <n>', 'load-balancing weight, 1 to 10000 (default: 100)', weight)
     .option('--zone <zone>', 'zone that the instance runs in')
     .option('--version <text>', 'application version of the instance')
     .option('--meta <name=value>', 'instance metadata (repeatable)', pair);
+}
+
+export function weight(text: string): number {
+  const value = count(text);
+  if (value === 0)
+    throw new InvalidArgumentError(
+      `Expected 1 to 10000. To stop an instance's traffic, run "quorate service drain INSTANCE".`,
+    );
+  return value;
 }
 
 function namedPort(text: string, previous: InstanceOptions['portName'] = []): InstanceOptions['portName'] {

@@ -2,7 +2,7 @@
 
 import { invalidArgument } from './checks.js';
 import { Connection } from './connection/connection.js';
-import { defaultEndpoints } from './connection/endpoint-list.js';
+import { endpointsFromEnvironment } from './connection/endpoint-list.js';
 import { grpcJsTransport } from './connection/grpc-js-transport.js';
 import { tlsFromEnvironment, tlsVariables } from './connection/tls.js';
 import type { ConnectOptions, Tuning } from './options.js';
@@ -42,7 +42,7 @@ export function connect(
   if (typeof options !== 'object' || options === null || Array.isArray(options))
     throw invalidArgument('options', 'an object, such as { endpoints }', options);
   const { env } = process;
-  const { endpoints = env.QUORATE_ENDPOINTS?.trim() || defaultEndpoints } = options;
+  const { endpoints = endpointsFromEnvironment() } = options;
   const usesCa = options.endpoints === undefined && env[tlsVariables.ca];
   const tls = options.tls ?? (usesCa ? tlsFromEnvironment(env) : undefined);
   const connection = new Connection({ ...options, endpoints, tls }, grpcJsTransport);

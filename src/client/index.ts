@@ -182,6 +182,7 @@ export {
   type StatusMark,
   type WeightOverride,
 } from './registry/instance.js';
+export { ownAddress } from './registry/own-address.js';
 export type { Registration, RegistrationOptions, RegistrationState } from './registry/registration.js';
 export type {
   DeregisterOptions,

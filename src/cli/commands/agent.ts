@@ -84,9 +84,13 @@ Examples:
       terminal.treatOutputAsLog?.();
       // Loaded lazily to keep other commands fast.
       const { runAgent } = await import('../../programs/agent/agent.js');
-      const { ownAddress } = await import('../../programs/run/own-address.js');
+      const { advertisedAddress } = await import('../../programs/run/own-address.js');
       const { createLog } = await import('../../member/log.js');
-      const self = { node, address: options.address ?? (await ownAddress(cluster.endpoints)), meta: options.nodeMeta };
+      const self = {
+        node,
+        address: await advertisedAddress(options.address, cluster.endpoints),
+        meta: options.nodeMeta,
+      };
       const log = createLog({ level: options.logLevel, format: 'auto', role: 'agent', name: node });
       if (enableLocalScriptChecks) warnIfOrphansLeak((message) => log.warn({}, message));
       const exitCode = await runAgent(

@@ -13,7 +13,7 @@ import {
 } from '../../programs/run/configuration-options.js';
 import { inheritedCredentials } from '../../programs/run/inherited.js';
 import { jobStartupMs, runJob } from '../../programs/run/job.js';
-import { freePort, ownAddress } from '../../programs/run/own-address.js';
+import { advertisedAddress, freePort } from '../../programs/run/own-address.js';
 import { Program, shellExitCode } from '../../programs/run/program.js';
 import { ProgramToken } from '../../programs/run/program-token.js';
 import { Reloader } from '../../programs/run/reloader.js';
@@ -239,7 +239,7 @@ async function describe(options: Options, endpoints: readonly string[]): Promise
     );
   }
   const { namespace = options.namespace, service } = options.service;
-  const host = options.address ?? (await ownAddress(endpoints));
+  const host = await advertisedAddress(options.address, endpoints);
   const port = options.port === 'auto' ? await freePort(host) : options.port;
   return instanceData({ namespace, service }, { host, port }, options);
 }

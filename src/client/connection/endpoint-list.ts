@@ -6,6 +6,10 @@ import { invalidArgument, list, text } from '../checks.js';
 /** The cluster that `quorate up` starts. */
 export const defaultEndpoints = ['127.0.0.1:7101', '127.0.0.1:7102', '127.0.0.1:7103'];
 
+export function endpointsFromEnvironment(): readonly string[] | string {
+  return process.env.QUORATE_ENDPOINTS?.trim() || defaultEndpoints;
+}
+
 /**
  * Splits, validates and deduplicates endpoints.
  * @throws QuorateError INVALID_FIELD

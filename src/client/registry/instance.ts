@@ -9,7 +9,7 @@ import type {
   InstanceIn as InstanceMessageIn,
   InstanceSelectorIn,
 } from '../../wire/proto/gen/quorate.js';
-import { list, oneOf } from '../checks.js';
+import { integer, list, oneOf } from '../checks.js';
 import { type HealthCheck, healthCheckMessage, healthChecksOf, type ResolvedHealthCheck } from './health-check.js';
 
 /**
@@ -90,13 +90,16 @@ export interface WeightOverride {
 
 /** The data that an instance registers with. */
 export interface InstanceData extends InstanceRef {
-  /** The host name or IP address that consumers connect to. */
+  /**
+   * The host name or IP address that consumers connect to. `register` replaces a wildcard, `0.0.0.0` or `::`, with
+   * `ownAddress()`, and leaves the ID as it is.
+   */
   readonly address: string;
   /** The main port that consumers connect to. */
   readonly port: number;
   /**
-   * The load balancing weight, relative to other instances, from 1 to 10,000. Default: 100, which 0 also selects. To stop
-   * an instance's traffic, drain it.
+   * The load balancing weight, relative to other instances, from 1 to 10,000. Default: 100. To stop an instance's traffic,
+   * drain it.
    */
   readonly weight?: number;
   /** The instance's availability zone, used for zone-aware load balancing. */
@@ -272,7 +275,7 @@ export function instanceMessage(data: InstanceData): InstanceMessageIn {
     id: data.id,
     address: data.address,
     port: data.port,
-    weight: data.weight,
+    weight: checkedWeight(data.weight),
     zone: data.zone,
     version: data.version,
     metadata: data.metadata,
@@ -282,6 +285,13 @@ export function instanceMessage(data: InstanceData): InstanceMessageIn {
     origin: data.origin,
     protocolFields: data.protocolFields && protocolFieldsMessage(data.protocolFields),
   } satisfies AllFields<InstanceMessage, AssignedField>;
+}
+
+/** The protocol cannot tell 0 from an omitted weight, so members would take it for the default. */
+function checkedWeight(weight: number | undefined): number | undefined {
+  if (weight !== undefined && weight !== null && integer(weight, 'instance.weight') === 0)
+    throw new TypeError("instance.weight must be 1 to 10000; to stop an instance's traffic, call drain()");
+  return weight;
 }
 
 function protocolFieldsMessage(fields: ProtocolFields): InstanceMessageIn['protocolFields'] {

@@ -17,6 +17,7 @@ import { type WarningCode, warn } from '../warnings.js';
 import type { Drained, DrainOptions } from './drain.js';
 import type { InstanceData, InstanceRef, InstanceStatus } from './instance.js';
 import type { Ended, KeepAlives } from './keep-alive.js';
+import { hasWildcard, ownAddress } from './own-address.js';
 
 /**
  * The state of a registration. It is `lost` from the expiry of its lease until it has been re-registered, and with
@@ -66,6 +67,18 @@ export interface RegistrationOptions extends CallOptions {
 /** @internal A program with `onReplaced` may rely on that call to hand its port over to a successor. */
 export function isShared(options: RegistrationOptions | undefined): boolean {
   return options?.shared ?? options?.onReplaced === undefined;
+}
+
+/** @internal Replaces the address, which would lead each consumer to its own host if it is a wildcard. */
+export async function withOwnAddress<Data extends object>(
+  data: Data,
+  connection: Connection,
+  options?: CallOptions,
+): Promise<Data> {
+  const limits = { timeoutMs: options?.timeoutMs ?? connection.timeoutMs, signal: options?.signal };
+  const finding = ownAddress(connection.ring.origin.endpoints);
+  const address = await waitFor(finding, limits, (ms) => `the members' names did not resolve within ${ms} ms`);
+  return { ...data, address };
 }
 
 interface Grant {
@@ -220,7 +233,8 @@ export class Registration {
 
   /** Updates any of the instance's data except its namespace, service and ID. */
   async update(changes: Partial<Input<Omit<InstanceData, keyof InstanceRef>>>, options?: CallOptions): Promise<void> {
-    await this.change(changes, 'LEASE_NOT_FOUND', options, (data) =>
+    const located = hasWildcard(changes) ? await withOwnAddress(changes, this.connection, options) : changes;
+    await this.change(located, 'LEASE_NOT_FOUND', options, (data) =>
       this.calls.grant(data, { ...options, lease: this.leaseId, shared: isShared(this.options) }),
     );
   }
@@ -404,6 +418,11 @@ export class Registration {
     while (sent !== this.data && !this.ending && !this.connection.closed) {
       const data = this.data;
       try {
+        if (hasWildcard(data)) {
+          const { address } = await withOwnAddress(data, this.connection);
+          if (hasWildcard(this.data)) this.data = { ...this.data, address };
+          continue;
+        }
         const options = { ttlMs: this.ttlMs, lease: granted?.lease, shared: isShared(this.options) };
         granted = await this.calls.grant(data, options);
         this.connection.startup.onServed();

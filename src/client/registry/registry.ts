@@ -39,7 +39,8 @@ import {
 import { InstanceCache } from './instance-cache.js';
 import { allInstances, instancePageOf } from './instance-pages.js';
 import { KeepAlives } from './keep-alive.js';
-import { isShared, Registration, type RegistrationOptions } from './registration.js';
+import { hasWildcard } from './own-address.js';
+import { isShared, Registration, type RegistrationOptions, withOwnAddress } from './registration.js';
 import { type RegistrySelection, registryFollower, registryViewModel } from './registry-watch.js';
 import {
   type BalancingSettings,
@@ -50,7 +51,7 @@ import {
 } from './service.js';
 import { type ServiceSubscribers, subscribersOf } from './service-subscribers.js';
 import { subscriberPrefix } from './subscriber-prefix.js';
-import { warnAboutInstance, warnAboutSettings } from './zeros.js';
+import { warnAboutChecks, warnAboutSettings } from './zeros.js';
 
 /** Options for `registry.grant`. */
 export interface GrantOptions extends CallOptions {
@@ -192,8 +193,10 @@ export class RegistryClient {
    */
   async register(instance: Input<InstanceData>, options?: RegistrationOptions): Promise<Registration> {
     const isRetried = flag(options?.retryInBackground ?? false, 'retryInBackground');
-    const granted = isRetried ? undefined : await this.grant(instance, { ...options, shared: isShared(options) });
-    const registration = new Registration(this, this.keepAlives, this.connection, instance, granted, options, () =>
+    const data =
+      !isRetried && hasWildcard(instance) ? await withOwnAddress(instance, this.connection, options) : instance;
+    const granted = isRetried ? undefined : await this.grant(data, { ...options, shared: isShared(options) });
+    const registration = new Registration(this, this.keepAlives, this.connection, data, granted, options, () =>
       this.registrations.delete(registration),
     );
     this.registrations.add(registration);
@@ -202,7 +205,7 @@ export class RegistryClient {
   }
 
   /**
-   * Registers an instance once, without sending keep-alives.
+   * Registers an instance once, without sending keep-alives. It may run on another host, so a wildcard address stays.
    * @throws QuorateError LEASE_NOT_FOUND
    */
   async grant(instance: Input<InstanceData>, options?: GrantOptions): Promise<Granted> {
@@ -213,7 +216,7 @@ export class RegistryClient {
       shared: options?.shared,
       requestId: this.connection.nextRequestId(),
     };
-    warnAboutInstance(this.connection.ring.log, instance);
+    warnAboutChecks(this.connection.ring.log, instance.checks);
     this.addressWarnings.check(instance);
     return this.connection.unary(procedures.register, request, options);
   }

@@ -2,13 +2,7 @@
 import type { Log } from '../../base/log.js';
 import { warnAboutZeros } from '../warnings.js';
 import type { HealthCheck } from './health-check.js';
-import type { InstanceData } from './instance.js';
 import type { ServiceSettings } from './service.js';
-
-export function warnAboutInstance(log: Log, { weight, checks }: InstanceData): void {
-  warnAboutZeros(log, ["an instance's weight", weight, "100; to stop an instance's traffic, call drain()"]);
-  warnAboutChecks(log, checks);
-}
 
 export function warnAboutSettings(log: Log, { guard, checks, routing }: ServiceSettings): void {
   warnAboutChecks(log, checks);
@@ -24,7 +18,7 @@ export function warnAboutSettings(log: Log, { guard, checks, routing }: ServiceS
   );
 }
 
-function warnAboutChecks(log: Log, checks: readonly HealthCheck[] | undefined): void {
+export function warnAboutChecks(log: Log, checks: readonly HealthCheck[] | undefined): void {
   for (const { intervalMs, timeoutMs, rise, fall } of checks ?? [])
     warnAboutZeros(
       log,

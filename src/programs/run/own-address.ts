@@ -1,38 +1,22 @@
-/** Finds the address to advertise: the local address that this host uses to reach the cluster. */
-import { createSocket, type Socket } from 'node:dgram';
+/** Finds the address and port to advertise. */
 import { once } from 'node:events';
 import { createServer } from 'node:net';
-import { parseAddress } from '../../base/settings/address.js';
+import { isWildcardAddress } from '../../base/registry/host.js';
 import { errorMessage } from '../../base/thrown.js';
-import { udpTarget } from '../../net/udp-target.js';
+import { routeAddress } from '../../client/registry/own-address.js';
 import { CommandError } from '../../terminal/exit-codes.js';
 
 /**
- * Returns the local address of the route to the first routable endpoint. No packets are sent.
+ * Returns the given address, or in place of a wildcard or none, this host's address on the route to the cluster.
  * @throws CommandError if there is no route to any endpoint
  */
-export async function ownAddress(endpoints: readonly string[]): Promise<string> {
-  let cause = 'no endpoints were given';
-  for (const endpoint of endpoints) {
-    const target = parseAddress(endpoint);
-    if (!target) continue;
-    let socket: Socket | undefined;
-    try {
-      const { type, ip } = await udpTarget(target.host);
-      socket = createSocket(type);
-      const connected = once(socket, 'connect');
-      socket.connect(target.port, ip);
-      await connected;
-      return socket.address().address;
-    } catch (error) {
-      cause = errorMessage(error);
-    } finally {
-      socket?.close();
-    }
-  }
-  throw new CommandError(
-    `this host has no route to ${endpoints.join(', ')} (${cause}): specify the address with --address`,
-  );
+export async function advertisedAddress(given: string | undefined, endpoints: readonly string[]): Promise<string> {
+  if (given !== undefined && !isWildcardAddress(given)) return given;
+  const remedy =
+    given === undefined ? 'specify the address with --address' : `specify its address in place of ${given}`;
+  return routeAddress(endpoints, remedy).catch((error: unknown) => {
+    throw new CommandError(errorMessage(error));
+  });
 }
 
 /** Returns a port that is currently free on `host`. @throws CommandError if `host` is not a local address */

@@ -56,13 +56,12 @@ const steps = {
     binding[Symbol.dispose]();
   },
   async zeroWeight() {
-    let hasWarned = false;
-    process.on('warning', (warning) => {
-      hasWarned ||= 'code' in warning && warning.code === 'QUORATE_USAGE';
+    const instance = { namespace, service: 'web', id: 'a', address: '127.0.0.1', port: 80 };
+    // The client of 0.11.0 sends it, and members accept it. Later clients reject it.
+    const registration = await registry.register({ ...instance, weight: 0 }).catch((error) => {
+      assert.match(String(error), /weight must be 1 to 10000/);
+      return registry.register(instance);
     });
-    const instance = { namespace, service: 'web', id: 'a', address: '127.0.0.1', port: 80, weight: 0 };
-    const registration = await registry.register(instance);
-    await until('the client warns', () => hasWarned);
     assert.deepEqual((await registry.listInstances(namespace, 'web')).map(({ weight }) => weight), [100]);
     await registration[Symbol.asyncDispose]();
   },

@@ -1,12 +1,16 @@
+import { spawn } from 'node:child_process';
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { networkInterfaces } from 'node:os';
 import { afterAll, beforeAll, describe, expect, it, onTestFailed, onTestFinished } from 'vitest';
-import { TestAgent } from '../../support/agent.js';
+import { packageFile } from '../../../src/base/package.js';
+import { consulRequest, TestAgent } from '../../support/agent.js';
 import { TestCluster } from '../../support/cluster.js';
-import { start } from '../../support/command.js';
+import { RunningCommand, start } from '../../support/command.js';
+import { canCreateHosts } from '../../support/hosts.js';
 import { freePort } from '../../support/ports.js';
+import { RemoteHosts, remoteMember } from '../../support/remote-hosts.js';
 import { until } from '../../support/until.js';
 
 const hasIpv6 = Object.values(networkInterfaces()).some((all) => all?.some(({ address }) => address === '::1'));
@@ -72,12 +76,49 @@ describe.skipIf(!hasIpv6)('on an IPv6 host', () => {
     expect(agent.output).toMatch(/DNS listens on a wildcard address.*set --dns to the address that clients use/);
   });
 
-  it.each(['0.0.0.0', '[::]'])('the CLI and doctor warn about an instance at %s', async (host) => {
-    const service = `prod/web${host.length}`;
+  it.each(['0.0.0.0', '[::]'])('the CLI replaces %s, and doctor reports it from other clients', async (host) => {
+    const name = { namespace: 'prod', service: `web${host.length}` };
+    const [service, { registry }] = [`prod/${name.service}`, cluster.pinned('n1')];
     const registered = await start(cluster, 'service', 'register', service, `${host}:80`, '--detach', '--yes').ended();
-    expect(registered).toMatchObject({ code: 0, errors: expect.stringContaining('is a wildcard address') });
+    expect(registered.code).toBe(0);
+    expect(await registry.listInstances('prod', name.service)).toMatchObject([{ id: '1-80', address: '::1' }]);
+    const registration = await registry.register({ ...name, id: 'own', address: host, port: 81 });
+    expect(registration.instance.address).toBe('::1');
+    await registration.update({ address: host });
+    await registry.grant({ ...name, id: 'copy', address: host, port: 80 });
     const { output } = await start(cluster, 'doctor').ended();
     expect(output.replace(/\s+/g, ' ')).toContain(`1 instance of ${service} has a wildcard address`);
+  });
+
+  it.skipIf(!canCreateHosts)("the agent and run find an IPv6-only host's address for a dual-stack name", async () => {
+    const member = cluster.member('n1').client;
+    const hosts = await RemoteHosts.start(member);
+    onTestFinished(() => hosts.remove());
+    const [launcher = '', ...words] = hosts.add('10.77.0.2', 'fd77::2');
+    const endpoints = `${remoteMember.name}:${remoteMember.port}`;
+    const env = { ...process.env, CACHE_DIRECTORY: cluster.directory, QUORATE_ENDPOINTS: endpoints };
+    const cli = [...words, process.execPath, packageFile('dist/bin/quorate.cjs')];
+    const server = [process.execPath, '-e', "require('node:net').createServer().listen(process.env.PORT, '::')"];
+    const running = [
+      ['agent', '--node', 'only-6'],
+      ['run', '--service', 'prod/only-6', '--port', '80', '--', ...server],
+      ['run', '--service', 'prod/only-6', '--port', '81', '--address', '::', '--', ...server],
+    ].map((line) => new RunningCommand(spawn(launcher, [...cli, ...line], { env })));
+    onTestFinished(async () => {
+      for (const each of running) each.signal('SIGTERM');
+      await Promise.all(running.map((each) => each.ended()));
+    });
+    const { registry } = cluster.pinned('n1');
+    const node = async () => (await consulRequest(member, 'GET catalog/node/only-6')).json?.Node;
+    await until('all have registered', async () => {
+      expect(running.map(({ errors }) => errors).join()).not.toContain('no route');
+      return (await registry.listInstances('prod', 'only-6')).length === 2 && Boolean(await node());
+    });
+    expect(await node()).toMatchObject({ Address: 'fd77::2' });
+    expect(await registry.listInstances('prod', 'only-6')).toMatchObject([
+      { id: 'fd77-2-80', address: 'fd77::2' },
+      { id: 'fd77-2-81', address: 'fd77::2' },
+    ]);
   });
 
   it('lets http.hosts allow the pages of an IPv6 address', async () => {

@@ -3,6 +3,7 @@ import type { Address } from '../../../base/settings/address.js';
 import { formatDuration } from '../../../base/text/duration.js';
 import type { InstanceStatus } from '../../../client/registry/instance.js';
 import type { RegistrationState } from '../../../client/registry/registration.js';
+import { advertisedAddress } from '../../../programs/run/own-address.js';
 import { aborted } from '../../../programs/run/signals.js';
 import { callCommand } from '../../../terminal/call.js';
 import { CommandError, CommandExit } from '../../../terminal/exit-codes.js';
@@ -48,8 +49,9 @@ Examples:
     .action((name: ServiceName, at: Address, options: RegisterOptions, self: Command) =>
       withClient(self, terminal, async (session) => {
         const { client, format, printResult } = session;
+        const host = await advertisedAddress(at.host, session.connection.ring.origin.endpoints ?? []);
         const instance = {
-          ...instanceData(name, at, options),
+          ...instanceData(name, { ...at, host }, options),
           ...(options.status === undefined ? {} : { status: options.status }),
         };
         const risks = new Risks(session, terminal);

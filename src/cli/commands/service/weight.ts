@@ -1,9 +1,10 @@
 import type { Command } from 'commander';
 import { callCommand } from '../../../terminal/call.js';
 import { CommandError, CommandExit } from '../../../terminal/exit-codes.js';
-import { count, type InstanceName, instanceName } from '../../../terminal/parse.js';
+import { type InstanceName, instanceName } from '../../../terminal/parse.js';
 import { withClient } from '../../../terminal/session.js';
 import type { Terminal } from '../../../terminal/terminal.js';
+import { weight as parseWeight } from '../../instance-options.js';
 
 interface Options {
   readonly reset?: boolean;
@@ -13,7 +14,7 @@ interface Options {
 export function weightCommand(terminal: Terminal): Command {
   return callCommand('weight', 'override the load-balancing weight of an instance')
     .argument('<instance>', 'instance (namespace/service/id)', instanceName)
-    .argument('[weight]', 'new weight, 1 to 10000', count)
+    .argument('[weight]', 'new weight, 1 to 10000', parseWeight)
     .option('--reset', 'remove the override, so that the weight that the instance registered with applies')
     .option('--comment <text>', 'reason for the change, shown by "quorate changes"')
     .addHelpText(

@@ -1,0 +1,40 @@
+/** Finds the address to register: the local address that this host uses to reach the cluster. */
+import { QuorateError } from '../../base/errors.js';
+import { isWildcardAddress } from '../../base/registry/host.js';
+import { isLoopback, withoutBrackets } from '../../base/settings/address.js';
+import { errorMessage } from '../../base/thrown.js';
+import { sourceAddress } from '../../net/udp-target.js';
+import { endpointsFromEnvironment, parseEndpoints } from '../connection/endpoint-list.js';
+
+/**
+ * Returns this host's IP address on the route to the cluster, for an instance's address and ID. It is a loopback address
+ * only if no endpoint leads elsewhere. No packets are sent to the cluster.
+ * @param endpoints Default: QUORATE_ENDPOINTS, or else the local cluster.
+ * @throws QuorateError UNREACHABLE if no endpoint resolves and has a route
+ */
+export function ownAddress(endpoints: readonly string[] | string = endpointsFromEnvironment()): Promise<string> {
+  return routeAddress(endpoints, "fix DNS or the network, or specify the instance's address");
+}
+
+/** @internal */
+export async function routeAddress(endpoints: readonly string[] | string, remedy: string): Promise<string> {
+  const parsed = parseEndpoints(endpoints);
+  let [loopback, cause] = ['', ''];
+  for (const endpoint of parsed) {
+    try {
+      const address = await sourceAddress(withoutBrackets(endpoint.replace(/:\d+$/, '')));
+      // On a member's host, that member's name often leads to loopback.
+      if (!isLoopback(address)) return address;
+      loopback ||= address;
+    } catch (error) {
+      cause = errorMessage(error);
+    }
+  }
+  if (loopback) return loopback;
+  throw new QuorateError('UNREACHABLE', `this host has no route to ${parsed.join(', ')} (${cause}): ${remedy}`);
+}
+
+/** @internal JavaScript callers may pass anything. */
+export function hasWildcard(data: { readonly address?: unknown } | undefined): boolean {
+  return typeof data?.address === 'string' && isWildcardAddress(data.address);
+}
