@@ -39,6 +39,7 @@ type Config struct {
 // Client is a connection to a cluster. It is safe for concurrent use.
 type Client struct {
 	me           Instance
+	endpoints    []string
 	grace        time.Duration
 	cacheDir     string
 	log          *slog.Logger
@@ -60,7 +61,11 @@ func New(config Config) (*Client, error) {
 	if err != nil {
 		return nil, fmt.Errorf("quorate: %w", err)
 	}
-	c := &Client{me: config.Instance.withID(), grace: cmp.Or(config.Grace, time.Minute)}
+	c := &Client{grace: cmp.Or(config.Grace, time.Minute)}
+	for _, each := range transport.endpoints {
+		c.endpoints = append(c.endpoints, each.url.Host)
+	}
+	c.me = config.Instance.locate(c.endpoints)
 	c.log, c.draining = cmp.Or(config.Logger, slog.Default()), make(chan struct{}, 1)
 	c.cacheDir = cmp.Or(config.CacheDir, os.Getenv("QUORATE_CACHE_DIR"))
 	c.process = newProcess(transport, c.me, c.log)
@@ -68,6 +73,9 @@ func New(config Config) (*Client, error) {
 	c.process.tidy = c.services.tidy
 	return c, nil
 }
+
+// Instance returns Config.Instance, with the default address and ID for this client's endpoints.
+func (c *Client) Instance() Instance { return c.me }
 
 // Count counts requests and how many of them failed, for canary analysis. Handler and Service do this for you.
 func (c *Client) Count(calls, errors int) {

@@ -9,6 +9,7 @@ import (
 	"math/rand/v2"
 	"net/http"
 	"slices"
+	"strings"
 	"time"
 )
 
@@ -24,14 +25,12 @@ const (
 	failoverWait = 7 * time.Second
 )
 
-const unreachableAdvice = "so consumers on other hosts would connect to themselves; " +
-	"register an address that they can reach, for example with QUORATE_ADDRESS"
-
 type registration struct {
 	transport              *transport
 	log                    *slog.Logger
 	retries                retries
 	instance               Instance
+	endpoints              []string
 	path, lease, requestID string
 	requestIDUntil         time.Time
 	// stop ends the heartbeats after the request in progress, and abort ends that request too.
@@ -48,7 +47,7 @@ func (c *Client) Register() error { return c.RegisterContext(context.Background(
 func (c *Client) RegisterContext(ctx context.Context) error {
 	r := &registration{transport: c.process.transport, log: c.log.With("registration", c.me.Service), instance: c.me}
 	r.path, r.instance.ID = "services/"+c.me.Service+"/instances/"+c.me.ID, "" // The ID belongs in the path.
-	r.retries.log, r.stopped = r.log, make(chan struct{})
+	r.retries.log, r.endpoints, r.stopped = r.log, c.endpoints, make(chan struct{})
 	if err := cmp.Or(ctx.Err(), checkName(c.me.Service), c.process.ctx.Err()); err != nil {
 		return fmt.Errorf("quorate: cannot register %s: %w", c.me.ID, err)
 	}
@@ -63,8 +62,6 @@ func (c *Client) RegisterContext(ctx context.Context) error {
 	if !isValidAddress(c.me.Address) {
 		r.log.Warn("quorate: the address is not a host name or an IP address, so consumers may fail to connect; "+
 			"register only the host, without a scheme, port or path", "address", c.me.Address)
-	} else if ipOf(c.me.Address).IsUnspecified() {
-		r.log.Warn("quorate: the address is a wildcard address, "+unreachableAdvice, "address", c.me.Address)
 	}
 	go r.run(running, requests, settle)
 	c.process.outage.await(ctx, settled.Done())
@@ -92,7 +89,8 @@ func (r *registration) run(running, requests context.Context, settle context.Can
 func (r *registration) checkLoopback() {
 	t, address := r.transport, r.instance.Address
 	if !t.hasCheckedLoopback.Swap(true) && isLoopback(address) && !slices.ContainsFunc(t.endpoints, (*endpoint).isLocal) {
-		r.log.Warn("quorate: the address is on loopback but the cluster is not, "+unreachableAdvice, "address", address)
+		r.log.Warn("quorate: the address is on loopback but the cluster is not, so consumers on other hosts would "+
+			"connect to themselves; register an address that they can reach, for example with QUORATE_ADDRESS", "address", address)
 	}
 }
 
@@ -103,6 +101,14 @@ func (r *registration) step(running, requests context.Context) error {
 			return err
 		}
 		r.log.Warn("quorate: the registration was lost; registering again")
+	}
+	if ipOf(r.instance.Address).IsUnspecified() {
+		address := routeAddress(running, r.endpoints)
+		if address == "" {
+			return fmt.Errorf("%w: this host has no route to %s, so its address is unknown; fix DNS or the network, or set "+
+				"QUORATE_ADDRESS", ErrUnreachable, strings.Join(r.endpoints, ", "))
+		}
+		r.instance.Address = address
 	}
 	if r.lease = ""; time.Now().After(r.requestIDUntil) {
 		r.requestID, r.requestIDUntil = fmt.Sprintf("go-%x", rand.Uint64()), time.Now().Add(requestIDLifetime)

@@ -23,11 +23,11 @@ func parse(body []byte) (string, error) {
 
 func main() {
 	me := quorate.InstanceFromEnv("demo/greeter")
-	client, err := quorate.New(quorate.Config{Instance: me, CacheDir: me.ID + ".services"})
+	client, err := quorate.New(quorate.Config{Instance: me, CacheDir: fmt.Sprint(me.Port, ".services")})
 	if err != nil {
 		log.Fatal(err)
 	}
-	message, err := quorate.Watch(context.Background(), client, me.Service+".json", parse, me.ID+".cache")
+	message, err := quorate.Watch(context.Background(), client, me.Service+".json", parse, fmt.Sprint(me.Port, ".cache"))
 	if err != nil {
 		log.Fatal(err)
 	}

@@ -24,6 +24,6 @@ class Handler(BaseHTTPRequestHandler):
 
 
 me = quorate.Instance.from_env("demo/greeter")
-with quorate.Client(me, cache_dir=f"{me.id}.services") as client:
-    message = client.watch(f"{me.service}.json", parse, cache_file=f"{me.id}.cache")
+with quorate.Client(me, cache_dir=f"{me.port}.services") as client:
+    message = client.watch(f"{me.service}.json", parse, cache_file=f"{me.port}.cache")
     client.serve(Handler)

@@ -159,7 +159,7 @@ export function runScenario(launch: Launch, exitCode: number, options: ScenarioO
     const restarted = await start(second.port);
     await expectMessage([first, restarted], 'Cached');
     await expectPeers([first, restarted]);
-    assert.equal((await stat(path.join(directory, `${second.id}.cache`))).mode & 0o077, 0);
+    assert.equal((await stat(path.join(directory, `${second.port}.cache`))).mode & 0o077, 0);
     report(
       'without a cluster, a greeter keeps its instances, and another starts from its cached document and instances',
     );
@@ -203,7 +203,7 @@ async function checkReleases(
   const messages = await Promise.all(all.map(async (each) => (await each.get())?.message));
   assert.deepEqual(messages.sort(), ['Good morning', 'Good morning', 'Grüezi']);
   const countCached = async (text: string) => {
-    const files = await Promise.all(all.map(({ id }) => readFile(path.join(directory, `${id}.cache`), 'utf8')));
+    const files = await Promise.all(all.map(({ port }) => readFile(path.join(directory, `${port}.cache`), 'utf8')));
     return files.filter((file) => file.includes(text)).length;
   };
   assert.equal(await countCached('Good morning'), all.length);

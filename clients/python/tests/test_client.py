@@ -2,6 +2,9 @@
 
 import asyncio
 import logging
+import os
+import socket
+from unittest import mock
 
 from fake_member import MemberTest, until
 
@@ -48,3 +51,47 @@ class AsyncioTest(MemberTest):
         asyncio.run(main())
         statuses = [body["status"] for _, _, body in self.member.requests if "status" in body]
         self.assertEqual(statuses, ["STARTING", "UP"])
+
+
+@mock.patch.multiple("quorate._registration", LISTEN_SECONDS=0.05, HEARTBEAT_SECONDS=0.1)
+class DeadPortTest(MemberTest):
+    def setUp(self):
+        super().setUp()
+        self.socket = socket.socket()
+        self.addCleanup(self.socket.close)
+        self.socket.bind(("127.0.0.1", 0))
+
+    def register(self, address):
+        me = quorate.Instance("demo/web", address, self.socket.getsockname()[1], "a")
+        client = quorate.Client(me, endpoints=self.member.endpoint)
+        self.addCleanup(client.close, 1)
+        asyncio.run(client.aregister())
+
+    def test_an_instance_stays_starting_and_renews_its_lease_while_this_host_refuses_connections(self):
+        with self.assertLogs("quorate", logging.WARNING) as logs:
+            for address in ("127.0.0.1", "localhost", "0.0.0.0"):
+                self.register(address)
+            until(lambda: len(logs.output) >= 3 or self.member.bodies("/status"))
+            renewals = len(self.member.bodies("/renew"))
+            until(lambda: len(self.member.bodies("/renew")) >= renewals + 9)
+            self.assertEqual(self.member.bodies("/status"), [])
+        self.assertEqual(["refuses connections" in each for each in logs.output], [True] * 3)
+        self.socket.listen()
+        until(lambda: len(self.member.bodies("/status")) == 3)
+
+    def test_an_address_behind_nat_becomes_up(self):
+        connect = socket.create_connection
+
+        def refuse(address, *args, **options):
+            if address[0] == "192.0.2.7":
+                raise ConnectionRefusedError
+            return connect(address, *args, **options)
+
+        with mock.patch("socket.create_connection", refuse), mock.patch("quorate._route.source_for", lambda _: "::2"):
+            self.register("192.0.2.7")
+            until(lambda: self.member.bodies("/status"))
+
+    def test_a_forwarded_port_is_checked_where_the_server_listens(self):
+        with mock.patch.dict(os.environ, QUORATE_LISTEN=f"0.0.0.0:{self.member.server_port}"):
+            self.register("127.0.0.1")
+            until(lambda: self.member.bodies("/status"))

@@ -33,6 +33,8 @@ export type Ending = 'orderly' | 'failure' | 'close' | 'uncaught' | 'status' | '
 export interface Commands {
   /** Creates the client that later commands use. */
   connect(options: ClientOptions): void;
+  /** Returns the ID of the instance that the program has passed to the client. */
+  id(): string;
   register(): void;
   /** Returns the first value. The parser rejects a text that starts with "invalid". */
   watch(document: Named & { readonly file?: string }): string;

@@ -10,6 +10,7 @@ import { discovery } from './scenarios/discovery.js';
 import { documents } from './scenarios/documents.js';
 import { encryption } from './scenarios/encryption.js';
 import { longevity } from './scenarios/longevity.js';
+import { ownAddress } from './scenarios/own-address.js';
 import { recovery } from './scenarios/recovery.js';
 import { registration } from './scenarios/registration.js';
 import { shutdown } from './scenarios/shutdown.js';
@@ -19,6 +20,7 @@ export const scenarios = {
   connecting,
   encryption,
   addresses,
+  'own address': ownAddress,
   registration,
   discovery,
   documents,

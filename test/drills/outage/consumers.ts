@@ -91,7 +91,7 @@ function library([name, command]: [string, Launch]): OutageConsumer {
     async start(start) {
       const { directory, host } = start;
       const port = await freePort();
-      const fileOf = (owner: number, kind: string) => path.join(directory, `127.0.0.1-${owner}.${kind}`);
+      const fileOf = (owner: number, kind: string) => path.join(directory, `${owner}.${kind}`);
       mkdirSync(directory, { recursive: true });
       // The programs name their caches after their ports. Documents are never served stale, so every start needs that cache.
       for (const kind of host === first?.host ? ['cache', 'services'] : ['cache'])

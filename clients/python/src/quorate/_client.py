@@ -18,7 +18,7 @@ from . import _lifecycle, _uwsgi
 from ._disconnects import Disconnects
 from ._document import Document
 from ._errors import QuorateError, log
-from ._instance import Instance
+from ._instance import Instance, locate
 from ._lifecycle import exit_after
 from ._members import Members
 from ._process import LEAVE_SECONDS, ORDERLY, UNKNOWN, Exit, Process
@@ -64,6 +64,8 @@ class Client:
         if token and token_file:
             raise ValueError("specify a token or a token file, not both")
         members = Members(endpoints, token, os.fspath(token_file), tls)
+        instance = instance and locate(instance, endpoints)
+        self._endpoints = endpoints
         cache_dir = cache_dir or os.environ.get("QUORATE_CACHE_DIR", "")
         zone = instance.zone if instance else os.environ.get("QUORATE_ZONE", "")
         self._process = Process(members, _consumer_of(instance), zone, self._start_in_worker)
@@ -78,6 +80,11 @@ class Client:
         self._is_closed = False
         self._reset()
         _lifecycle.add(self)
+
+    @property
+    def instance(self) -> Instance | None:
+        """The instance, with the default address and ID for this client's endpoints."""
+        return self._instance
 
     def serve(self, handler: type[BaseHTTPRequestHandler], *, grace: float = 60) -> None:
         """Serves HTTP, registers the instance and counts its requests. Call it in the main thread.
@@ -233,7 +240,7 @@ class Client:
                 raise QuorateError("the client is closed", reason="CANCELLED")
             # An ASGI server starts to listen only after the application has started.
             self._registration = registration = self._registration or Registration(
-                self._process.control, self._require_instance(), is_listening=not _is_in_event_loop()
+                self._process.control, self._require_instance(), self._endpoints, is_listening=not _is_in_event_loop()
             )
         if self._handles_signals:
             # The server has installed its own handlers by now.

@@ -1,8 +1,18 @@
 import ipaddress
 import os
 import re
-from collections.abc import Mapping
-from dataclasses import dataclass, field
+import socket
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field, replace
+
+from ._route import likely_address, route_address
+
+# How long a start waits for DNS to find the route to the cluster.
+LOOKUP_SECONDS = 2
+
+
+class _DefaultAddress(str):
+    """The default address until the endpoints are known. Unlike an explicit 127.0.0.1, the client replaces it."""
 
 
 @dataclass(frozen=True)
@@ -20,20 +30,46 @@ class Instance:
 
     def __post_init__(self) -> None:
         if not self.id:
-            object.__setattr__(self, "id", re.sub(r"[^A-Za-z0-9.]+", "-", f"{self.address}-{self.port}").strip("-"))
+            object.__setattr__(self, "id", _default_id(self.address, self.port))
 
     @classmethod
     def from_env(cls, service: str) -> "Instance":
-        """Reads QUORATE_SERVICE (by default, `service`), QUORATE_ADDRESS, PORT, QUORATE_ZONE and QUORATE_VERSION."""
+        """Reads QUORATE_SERVICE (by default, `service`), QUORATE_ADDRESS, PORT, QUORATE_ZONE and QUORATE_VERSION.
+
+        The default address is this host's on the route to QUORATE_ENDPOINTS, or a wildcard if that route is unknown.
+        """
         env = os.environ.get
-        place = env("QUORATE_SERVICE") or service, env("QUORATE_ADDRESS") or "127.0.0.1", int(env("PORT") or 8080)
-        return cls(*place, zone=env("QUORATE_ZONE", ""), version=env("QUORATE_VERSION", ""))
+        address = env("QUORATE_ADDRESS") or _DefaultAddress("127.0.0.1")
+        place = env("QUORATE_SERVICE") or service, address, int(env("PORT") or 8080)
+        me = cls(*place, zone=env("QUORATE_ZONE", ""), version=env("QUORATE_VERSION", ""))
+        endpoints = env("QUORATE_ENDPOINTS", "").replace(",", " ").split()
+        return locate(me, endpoints) if endpoints else me
 
     @property
     def authority(self) -> str:
         """The host:port for a URL."""
         needs_brackets = ":" in self.address and not self.address.startswith("[")
         return f"[{self.address}]:{self.port}" if needs_brackets else f"{self.address}:{self.port}"
+
+
+def locate(me: Instance, endpoints: Sequence[str]) -> Instance:
+    """Fills in a default address, and makes the default ID of a wildcard unique.
+
+    A wildcard stays, because servers listen on it. The registration replaces it.
+    """
+    has_default_id = me.id == _default_id(me.address, me.port)
+    is_default = isinstance(me.address, _DefaultAddress)
+    if not is_default and not (has_default_id and is_wildcard(me.address)):
+        return me
+    route = route_address(endpoints, LOOKUP_SECONDS)
+    # The ID should not depend on whether DNS works, because programs name their cache files after it.
+    host = route or likely_address() or socket.gethostname()
+    address = (route or ("::" if ":" in host else "0.0.0.0")) if is_default else me.address
+    return replace(me, address=address, id=_default_id(host, me.port) if has_default_id else me.id)
+
+
+def _default_id(address: str, port: int) -> str:
+    return re.sub(r"[^A-Za-z0-9.]+", "-", f"{address}-{port}").strip("-")
 
 
 def is_valid_address(address: str) -> bool:

@@ -1,24 +1,26 @@
 import math
+import os
 import socket
 import threading
 import time
 import uuid
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from contextlib import suppress
 from typing import Any, NamedTuple
-from urllib.parse import quote
+from urllib.parse import quote, urlsplit
 
 from ._channel import TIMEOUT_SECONDS, Channel
 from ._errors import QuorateError, Retries, failure_of, log
 from ._instance import Instance, check_name, is_loopback, is_valid_address, is_wildcard
 from ._process import RECHECK_SECONDS
+from ._route import is_own, route_address
 from ._threads import Task
 
 HEARTBEAT_SECONDS = 3  # The cluster's default TTL is 10 s.
 # With the same request ID, a retry gets the same lease, but also the same error, such as that of a full quota. After
 # one TTL, that lease would have expired anyway.
 REQUEST_ID_SECONDS = 10
-# How long an instance stays STARTING while its port does not accept connections.
+# How long an instance stays STARTING while its port does not accept connections, unless this host refuses them.
 LISTEN_SECONDS = 5
 # How long a drain waits for consumers to confirm it, in total and in one request.
 DRAIN_SECONDS = 20
@@ -37,11 +39,19 @@ class _Drain(NamedTuple):
 class Registration:
     """Keeps an instance registered, and registers it again if it is lost."""
 
-    def __init__(self, channel: Channel, instance: Instance, is_listening: bool, lease: str = "") -> None:
+    def __init__(
+        self, channel: Channel, instance: Instance, endpoints: Sequence[str], is_listening: bool, lease: str = ""
+    ) -> None:
         self._name = f"registration of {instance.service}/{instance.id}"
+        if instance.weight == 0:
+            problem = "the weight must be 1 to 10000; to stop an instance's traffic, drain it"
+            raise failure_of(self._name, QuorateError(problem, reason="INVALID_FIELD"))
+        self._endpoints = endpoints
         self._channel = channel
         self._instance = instance
         self._is_listening = is_listening
+        self._listen_by = math.inf
+        self._has_warned_of_port = False
         self._path = f"services/{quote(check_name(instance.service))}/instances/{quote(instance.id, safe='')}"
         self._fields = {name: value for name, value in vars(instance).items() if name not in ("service", "id")}
         self._fields["metadata"] = dict(instance.metadata)
@@ -59,13 +69,6 @@ class Registration:
                 self._name,
                 instance.address,
             )
-        elif is_wildcard(instance.address) and not lease:
-            self._warn_unreachable("is a wildcard address")
-        if instance.weight == 0 and not lease:
-            log.warning(
-                "%s: the weight is 0, which selects the default of 100; to stop an instance's traffic, drain it",
-                self._name,
-            )
         self._task = Task("registration", self._run)
 
     def abandon(self) -> None:
@@ -79,7 +82,7 @@ class Registration:
 
     def resume(self, channel: Channel) -> "Registration":
         """Returns a registration with a new task, which continues with the same lease."""
-        return Registration(channel, self._instance, self._is_listening, self._lease)
+        return Registration(channel, self._instance, self._endpoints, self._is_listening, self._lease)
 
     def await_result(self, is_in_outage: Callable[[], bool]) -> None:
         """Raises QuorateError if the cluster rejects the instance."""
@@ -117,7 +120,7 @@ class Registration:
             try:
                 self._step()
                 self._retries.succeeded()
-                pause = HEARTBEAT_SECONDS
+                pause = HEARTBEAT_SECONDS if self._is_listening else 0
             except Exception as error:
                 if not self._is_stopped.is_set():
                     pause = self._retries.failed(error)
@@ -128,16 +131,21 @@ class Registration:
         """Runs after a request, which has resolved the name of an endpoint."""
         members = self._channel.members
         if not members.has_checked_loopback and not members.is_local and is_loopback(self._instance.address):
-            self._warn_unreachable("is on loopback but the cluster is not")
+            log.warning(
+                '%s: the address "%s" is on loopback but the cluster is not, so consumers on other hosts would connect '
+                "to themselves; register an address that they can reach, for example with QUORATE_ADDRESS",
+                self._name,
+                self._instance.address,
+            )
         members.has_checked_loopback = True
 
-    def _warn_unreachable(self, problem: str) -> None:
-        log.warning(
-            '%s: the address "%s" %s, so consumers on other hosts would connect to themselves; '
-            "register an address that they can reach, for example with QUORATE_ADDRESS",
-            self._name,
-            self._instance.address,
-            problem,
+    def _own_address(self) -> str:
+        if address := route_address(self._endpoints):
+            return address
+        raise QuorateError(
+            f"this host has no route to {', '.join(self._endpoints)}, so its address is unknown; "
+            "fix DNS or the network, or set QUORATE_ADDRESS",
+            reason="UNREACHABLE",
         )
 
     def _step(self) -> None:
@@ -151,6 +159,8 @@ class Registration:
                 log.warning("%s was lost; registering again", self._name)
                 self._lease = ""
         if not self._lease:
+            if is_wildcard(self._fields["address"]):
+                self._fields["address"] = self._own_address()
             if (now := time.monotonic()) >= self._request_id_until:
                 self._request_id, self._request_id_until = str(uuid.uuid4()), now + REQUEST_ID_SECONDS
             body = {**self._fields, "status": "UP" if self._is_listening else "STARTING", "requestId": self._request_id}
@@ -162,14 +172,37 @@ class Registration:
             self._is_listening = True
 
     def _await_listener(self) -> bool:
-        """Returns False if the registration was stopped. Behind NAT, the address may be unreachable from here."""
-        end = time.monotonic() + LISTEN_SECONDS
-        while not self._is_stopped.wait(0.02):
-            with suppress(OSError), socket.create_connection((self._instance.address, self._instance.port), 0.5):
-                return True
-            if time.monotonic() > end:
-                return True
+        """Waits until the next heartbeat at most. Behind NAT, the address may be unreachable from here."""
+        host, port = self._listen_address()
+        self._listen_by = min(self._listen_by, time.monotonic() + LISTEN_SECONDS)
+        end = time.monotonic() + HEARTBEAT_SECONDS
+        while time.monotonic() < end and not self._is_stopped.wait(0.25 if self._has_warned_of_port else 0.02):
+            try:
+                with socket.create_connection((host, port), 0.5):
+                    return True
+            except OSError as error:
+                if time.monotonic() < self._listen_by:
+                    continue
+                if not isinstance(error, ConnectionRefusedError) or not is_own(host):
+                    return True
+            if not self._has_warned_of_port:
+                self._has_warned_of_port = True
+                log.warning(
+                    "%s stays STARTING, because port %d of %s refuses connections; make the server listen there, or "
+                    "set QUORATE_ADDRESS and PORT to where it does. If that port is forwarded, set QUORATE_LISTEN",
+                    self._name,
+                    port,
+                    host,
+                )
         return False
+
+    def _listen_address(self) -> tuple[str, int]:
+        host, port = self._fields["address"].strip("[]"), self._instance.port
+        with suppress(ValueError):
+            listen = urlsplit(f"//{os.environ.get('QUORATE_LISTEN', '')}")
+            if listen.port:
+                host, port = listen.hostname or "0.0.0.0", listen.port
+        return ("::1" if ":" in host else "127.0.0.1") if is_wildcard(host) else host, port
 
     def _drain(self, started: float, end: float) -> None:
         # Leave time to deregister.

@@ -39,18 +39,6 @@ export const addresses: readonly Scenario[] = [
     },
   },
   {
-    name: 'warns about a wildcard address, and registers it',
-    covers: ['is a wildcard'],
-    async run(s) {
-      for (const address of ['0.0.0.0', '::']) {
-        const program = await s.start({ service: s.web, env: { QUORATE_ADDRESS: address } });
-        await program.run('register');
-        await program.untilLogged(/WARN.*is a wildcard address/);
-        assert.equal((await s.untilRegistered(program)).address, address);
-      }
-    },
-  },
-  {
     name: 'warns once about a loopback address, unless an endpoint is on loopback too',
     covers: ['on loopback while no endpoint is'],
     async run(s) {
@@ -67,7 +55,7 @@ export const addresses: readonly Scenario[] = [
       ];
       await Promise.all(
         cases.map(async ({ expected, ...options }) => {
-          const program = await s.start({ service: s.web, ...options });
+          const program = await s.start({ service: s.web, env: { QUORATE_ADDRESS: '127.0.0.1' }, ...options });
           await program.run('register');
           if (options.launcher === local) await s.untilRegistered(program);
           await expectSoon(() => assert.ok(warnings(program.log()) >= expected, 'there is no warning'));

@@ -44,14 +44,14 @@ export const registration: readonly Scenario[] = [
     },
   },
   {
-    name: 'warns about the weight 0, which is the default weight',
+    name: 'rejects the weight 0, which members would take for the default',
     covers: ['The weight is 0'],
     except: ['Zero is unset'],
+    after: { libraries: '0.11.0' },
     async run(s) {
       const program = await s.start({ service: s.web, id: 'mine', weight: 0 });
-      await program.run('register');
-      await program.untilLogged(/WARN.*weight is 0.*drain/);
-      assert.equal((await s.untilRegistered(program)).weight, 100);
+      await assert.rejects(program.run('register'), /weight must be 1 to 10000.*drain/);
+      assert.deepEqual(await s.instances(), []);
     },
   },
   {

@@ -10,9 +10,7 @@ const servers = new Page('docs/guides/python-servers.md');
 const jobs = new Page('docs/guides/python-jobs.md');
 /** The scripts of a cached virtual environment name an interpreter that has moved, so this runs their modules. */
 const commandOf = (heading: string, at = 0) =>
-  (servers.blocks('sh', heading)[at] ?? '')
-    .trim()
-    .replace(/\b(?:gunicorn|uvicorn|hypercorn|granian) /, 'python3 -m $&');
+  (servers.blocks('sh', heading)[at] ?? '').trim().replace(/\b(?:gunicorn|hypercorn|granian) /, 'python3 -m $&');
 
 export async function pythonRecipes(parent: string): Promise<Recipe[]> {
   await installRequirements(here('python'));
@@ -38,7 +36,8 @@ function serverRecipes(parent: string): Recipe[] {
   };
   const [app = '', conf = ''] = servers.blocks('python', 'Gunicorn');
   const flask = `${app}\n${faults('flask.py')}`;
-  const fastapi = `${servers.blocks('python', 'uvicorn')[0]}\n${faults('fastapi.py')}`;
+  const [asgiApp, uvicorn = ''] = servers.blocks('python', 'uvicorn');
+  const fastapi = `${asgiApp}\n${faults('fastapi.py')}`;
   const gunicorn = (options = '', files: Files = {}) =>
     starter(`${commandOf('Gunicorn')} ${options}`, { 'app.py': flask, 'gunicorn.conf.py': conf, ...files });
   const uwsgi = (options: string) => starter(`${commandOf('uWSGI')} --disable-logging ${options}`, { 'app.py': flask });
@@ -69,11 +68,12 @@ function serverRecipes(parent: string): Recipe[] {
     },
     { name: 'uWSGI, recycling', hasCheck: true, start: uwsgi('--max-requests 40 --min-worker-lifetime 5') },
     { name: 'uWSGI, lazy apps, threads', hasCheck: true, start: uwsgi('--lazy-apps --threads 2') },
-    { name: 'uvicorn', start: starter(commandOf('uvicorn'), { 'app.py': fastapi }) },
+    { name: 'uvicorn', start: starter(commandOf('uvicorn'), { 'app.py': fastapi, 'serve.py': uvicorn }) },
     {
       name: 'Django, ASGI',
       env: { DJANGO_SETTINGS_MODULE: 'project' },
-      start: starter(commandOf('uvicorn').replace('app:app', 'asgi:application'), {
+      start: starter(commandOf('uvicorn'), {
+        'serve.py': uvicorn.replace('app:app', 'asgi:application'),
         'cluster.py': app.slice(0, app.indexOf('app = Flask')).replace(/^from flask.*$/m, ''),
         'asgi.py': servers.blocks('python', 'Django with ASGI')[0],
         'project.py': faults('django.py'),

@@ -32,6 +32,7 @@ type command struct {
 var (
 	background = context.Background()
 	client     *quorate.Client
+	id         string
 	documents  = map[string]*quorate.Document[string]{}
 	resumed    = make(chan struct{})
 	unlisten   func()
@@ -84,8 +85,10 @@ func run(c command) (result any, err error) {
 		if me := &config.Instance; c.ID != "" {
 			me.ID, me.Weight, me.Metadata = c.ID, 7, map[string]string{"tier": "gold"}
 		}
-		held = nil
+		held, id = nil, config.Instance.ID
 		client, err = quorate.New(config)
+	case "id":
+		result = id
 	case "register":
 		err = client.Register()
 	case "watch":

@@ -66,6 +66,7 @@ public final class Program {
         documents.put(c.name, client.watch(c.name, Program::parse, c.file == null ? null : Path.of(c.file)));
         yield documents.get(c.name).value();
       }
+      case "id" -> me.id();
       case "value" -> documents.get(c.name).value();
       case "heard" -> heard;
       case "finished" -> finished;

@@ -124,6 +124,9 @@ class Program:
         self.client = quorate.Client(self.me, endpoints=endpoints, token=token, cache_dir=cacheDir)
         self.held = {}
 
+    def id(self):
+        return self.me.id
+
     def register(self):
         self.client.register()
 

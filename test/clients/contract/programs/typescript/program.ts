@@ -74,6 +74,7 @@ const commands: Handlers = {
     [picker, registration] = [undefined, undefined];
     client = connect({ endpoints, token, cacheDir, log });
   },
+  id: () => me.id,
   async register() {
     registration = await client.registry.register(me, { retryInBackground: true });
   },

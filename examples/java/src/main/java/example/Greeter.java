@@ -15,8 +15,8 @@ public class Greeter {
 
   public static void main(String[] args) throws Exception {
     var me = Instance.fromEnv("demo/greeter");
-    var client = Client.builder().instance(me).cacheDir(Path.of(me.id() + ".services")).build();
-    var message = client.watch(me.service() + ".json", Greeter::parse, Path.of(me.id() + ".cache"));
+    var client = Client.builder().instance(me).cacheDir(Path.of(me.port() + ".services")).build();
+    var message = client.watch(me.service() + ".json", Greeter::parse, Path.of(me.port() + ".cache"));
     client.serve(exchange -> {
       String path = exchange.getRequestURI().getPath();
       byte[] body = (message.value() + " from " + me.id()).getBytes(StandardCharsets.UTF_8);

@@ -59,14 +59,15 @@ public final class Client implements AutoCloseable {
 
   private Client(Builder builder) throws IOException {
     var settings = builder.settings;
-    me = builder.me;
+    var members = new Members(settings, builder.sslContext);
+    me = builder.me == null ? null : builder.me.locate(members.names());
     listen = settings.get("QUORATE_LISTEN");
     grace = builder.grace;
     String consumer = me == null ? settings.getOrDefault("QUORATE_CONSUMER", "java-" + UUID.randomUUID())
         : Channel.GSON.toJson(
             Map.of("service", me.service(), "instance", me.id(), "zone", me.zone(), "version", me.version()));
     String zone = me == null ? settings.getOrDefault("QUORATE_ZONE", "") : me.zone();
-    poller = new Poller(new Members(settings, builder.sslContext), consumer, zone);
+    poller = new Poller(members, consumer, zone);
     services = new ServiceTable(poller, settings);
     poller.tidier = services::tidy;
     requests = new ServedRequests(poller.counts);
@@ -295,7 +296,8 @@ public final class Client implements AutoCloseable {
     return end.orEarlier(Deadline.in(isCutOff ? 0 : LEAVE_MS));
   }
 
-  private Instance instance() {
+  /** Returns the instance, with the default address and ID for this client's endpoints. Throws if there is none. */
+  public Instance instance() {
     return Objects.requireNonNull(me, "pass an instance to the client in order to register");
   }
 

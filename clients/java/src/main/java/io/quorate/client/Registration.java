@@ -46,13 +46,14 @@ final class Registration {
   private final Outage outage;
   private final CountDownLatch stopped = new CountDownLatch(1);
   private final Thread thread;
+  private String address;
   private String requestId;
   private Deadline requestIdEnd;
   private volatile String lease;
   private volatile boolean hasTried;
   private Deadline giveUpAt;
 
-  Registration(Channel channel, Instance instance, Outage outage) {
+  Registration(Channel channel, Instance instance, Outage outage) throws QuorateException {
     this.outage = outage;
     this.channel = channel;
     this.instance = instance;
@@ -60,15 +61,14 @@ final class Registration {
     path = "services/" + encode(Subscription.checkName(instance.service())).replace("%2F", "/") + "/instances/"
         + encode(instance.id());
     retries = new Retries(name);
+    address = instance.address();
+    if (instance.weight() == 0) {
+      String problem = "the weight must be 1 to 10000; to stop an instance's traffic, drain it";
+      throw QuorateException.failureOf(name, new QuorateException(problem, 0, "INVALID_FIELD"));
+    }
     if (!instance.hasValidAddress()) {
       LOG.log(Level.WARNING, name + ": the address \"" + instance.address() + "\" is not a host name or an IP address, "
           + "so consumers may fail to connect; register only the host, without a scheme, port or path");
-    } else if (Hosts.isWildcard(instance.address())) {
-      warnUnreachable("is a wildcard address");
-    }
-    if (instance.weight() == 0) {
-      LOG.log(Level.WARNING, name + ": the weight is 0, which selects the default of 100; "
-          + "to stop an instance's traffic, drain it");
     }
     thread = Retries.start("registration", this::run);
   }
@@ -110,15 +110,18 @@ final class Registration {
   private void checkLoopback() {
     Members members = channel.members;
     if (!members.hasCheckedLoopback && !members.isLocal && Hosts.isLoopback(instance.address())) {
-      warnUnreachable("is on loopback but the cluster is not");
+      LOG.log(Level.WARNING, name + ": the address \"" + address + "\" is on loopback but the cluster is not, so "
+          + "consumers on other hosts would connect to themselves; register an address that they can reach, for "
+          + "example with QUORATE_ADDRESS");
     }
     members.hasCheckedLoopback = true;
   }
 
-  private void warnUnreachable(String problem) {
-    LOG.log(Level.WARNING, name + ": the address \"" + instance.address() + "\" " + problem + ", so consumers on other "
-        + "hosts would connect to themselves; register an address that they can reach, for example with "
-        + "QUORATE_ADDRESS");
+  private String ownAddress() throws QuorateException, InterruptedException {
+    List<String> endpoints = channel.members.names();
+    return Route.addressFor(endpoints, Deadline.NEVER).orElseThrow(() -> QuorateException.unreachable(
+        "this host has no route to " + String.join(", ", endpoints) + ", so its address is unknown; fix DNS or the "
+            + "network, or set QUORATE_ADDRESS"));
   }
 
   private void run() {
@@ -156,11 +159,14 @@ final class Registration {
         lease = null;
       }
     }
+    if (Hosts.isWildcard(address)) {
+      address = ownAddress();
+    }
     if (requestId == null || requestIdEnd.hasPassed()) {
       requestId = UUID.randomUUID().toString();
       requestIdEnd = Deadline.in(REQUEST_ID_MS);
     }
-    var body = Map.of("address", instance.address(), "port", instance.port(), "zone", instance.zone(),
+    var body = Map.of("address", address, "port", instance.port(), "zone", instance.zone(),
         "version", instance.version(), "weight", instance.weight(), "metadata", instance.metadata(),
         "requestId", requestId);
     lease = channel.send(new Request<>("PUT", path, body, 0, Granted.class), Deadline.NEVER).lease();
