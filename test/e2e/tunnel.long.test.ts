@@ -16,6 +16,7 @@ import { consulRequest } from '../support/agent.js';
 import { TestCluster } from '../support/cluster.js';
 import { type RunningCommand, startWith } from '../support/command.js';
 import { freePort } from '../support/ports.js';
+import { restoreInPlace } from '../support/restore.js';
 import { until, untilSucceeds } from '../support/until.js';
 
 const hidden = '127.0.0.2';
@@ -103,7 +104,11 @@ describe.runIf(process.platform === 'linux')('through a tunnel', () => {
   });
 
   describe("beside the developer's own cluster", () => {
+    const backup = () => path.join(laptop.directory, 'staging.snapshot');
+
     beforeAll(async () => {
+      // A later backup would hold leases, whose expiry would look like a write to the copy.
+      expect(await cli(`backup save ${backup()}`)).toMatchObject({ code: 0 });
       for (const { name } of laptop.members) laptop.boot(name, { script });
       await laptop.leader();
       local = laptop.pinned('n1');
@@ -141,7 +146,11 @@ describe.runIf(process.platform === 'linux')('through a tunnel', () => {
       expect(['n1', 'n2', 'n3'].filter((name) => existsSync(`${marker}-${name}`))).toEqual([]);
     });
 
-    it.each(['drops', 'stalls'])('programs stay with staging while the tunnel %s', async (fault) => {
+    it.each([
+      ['drops', 'was bootstrapped'],
+      ['stalls', "was restored from staging's backup"],
+    ])('programs stay with staging while the tunnel %s, if the other cluster %s', async (fault, origin) => {
+      if (origin.includes('restored')) await restoreInPlace(laptop, backup(), { script });
       const warnings: string[] = [];
       const log = { debug() {}, info() {}, error() {}, warn: (_: object, text: string) => warnings.push(text) };
       const client = connectWith({ endpoints: endpoint, log }, {});
