@@ -15,6 +15,8 @@ import { until } from '../support/until.js';
 const main = fileURLToPath(new URL('../../dist/cli/main.js', import.meta.url));
 const [first, second, third] = ['10.0.0.1', '10.0.0.2', '10.0.0.3'] as const;
 const addresses = [first, second, third];
+const asRoot = { QUORATE_USER: 'root', QUORATE_PASSWORD_FILE: 'certs/root.password' };
+const rootLogin = 'root:$(cat certs/root.password)';
 
 const [setup = '', status = ''] = new Page('docs/operations/security.md').blocks('sh', 'Set up TLS with join files');
 
@@ -29,7 +31,7 @@ describe.skipIf(!canCreateHosts)('members on three hosts', { timeout: 120_000 },
 
   /** Runs a shell command on that host, in the operator's directory. */
   const shell = (address: string, line: string) =>
-    hosts.run(address, ['sh', '-c', line], { cwd: directory, env: environment });
+    hosts.run(address, ['sh', '-c', line], { cwd: directory, env: { ...environment, ...asRoot } });
 
   beforeAll(async () => {
     directory = await mkdtemp(path.join(tmpdir(), 'quorate-'));
@@ -88,7 +90,7 @@ describe.skipIf(!canCreateHosts)('members on three hosts', { timeout: 120_000 },
   });
 
   test.skipIf(missingTool('etcdctl', 'etcd-client') !== undefined)('serve etcdctl with its own flags', async () => {
-    const tls = `--endpoints https://${third}:7101 --cacert certs/ca.crt`;
+    const tls = `--endpoints https://${third}:7101 --cacert certs/ca.crt --user ${rootLogin}`;
     const line = `ETCDCTL_API=3 etcdctl ${tls} put k v && ETCDCTL_API=3 etcdctl ${tls} get k`;
     expect(await shell(second, line)).toBe('OK\nk\nv\n');
     // Clients that discover members connect to these URLs.
@@ -96,7 +98,8 @@ describe.skipIf(!canCreateHosts)('members on three hosts', { timeout: 120_000 },
   });
 
   test.skipIf(missingTool('grpcurl', 'grpcurl') !== undefined)('serve grpcurl', async () => {
-    const line = `grpcurl -cacert certs/ca.crt ${first}:7101 quorate.v1.ClusterService/ListMembers`;
+    const header = `"authorization: Basic $(printf %s ${rootLogin} | base64)"`;
+    const line = `grpcurl -cacert certs/ca.crt -H ${header} ${first}:7101 quorate.v1.ClusterService/ListMembers`;
     expect(await shell(second, line)).toContain('"name": "n1"');
   });
 

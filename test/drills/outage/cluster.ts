@@ -38,7 +38,7 @@ export class OutageCluster {
     await this.certificates.createAuthority('drill');
     await this.issueCertificates();
     // Quorate's own clients use TLS. The other protocols' programs are shared with the discovery drill, which has none.
-    const settings = { ...clusterSettings, data: 'data', tls: { plain: [`${addresses.programs}/32`] } };
+    const settings = { ...clusterSettings, data: 'data', auth: 'off', tls: { plain: [`${addresses.programs}/32`] } };
     const lines = Object.entries(settings).map(([key, value]) => `${key}: ${JSON.stringify(value)}`);
     writeSettingsFile(this.directory, 'drill', this.members, lines.join('\n'));
     for (const name of names) await writeFile(this.clockFile(name), '0');

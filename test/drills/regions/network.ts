@@ -61,7 +61,7 @@ export class RegionCluster {
     for (const [name, { address }] of this.memberHosts) await this.certificates.addMember(name, [address]);
     // The syncs and the CLI use TLS. Providers and consumers are shared with the discovery drill, which has none.
     const plain = [ownAddress, this.providerHost.address].map((address) => `${address}/32`);
-    const settings = { ...clusterSettings, data: 'data', tls: { plain } };
+    const settings = { ...clusterSettings, data: 'data', auth: 'off', tls: { plain } };
     const lines = Object.entries(settings).map(([key, value]) => `${key}: ${JSON.stringify(value)}`);
     writeSettingsFile(this.directory, this.name, this.members, lines.join('\n'));
     await this.boot();
