@@ -13,6 +13,7 @@ import { membershipCodec } from '../wire/proto/membership.js';
 import { ignoredEdits } from './ignored-edits.js';
 import type { JoinOptions } from './settings/join.js';
 import type { MemberSettings, Settings } from './settings/settings.js';
+import { checkUnlistedData } from './unlisted-data.js';
 
 /** A member that joins a running cluster. */
 export interface Joining {
@@ -63,6 +64,8 @@ export async function openConfigured(
   opening: OpenOptions,
   log: Log,
 ): Promise<StartupState> {
+  // Its warning is for `quorate up`: a single member may be about to catch up from other hosts.
+  await checkUnlistedData(settings);
   const listed = { clusterId: settings.clusterId, memberId: self.id, memberName: self.name };
   const { store, stored } = await openStore(self.dataDirectory, listed, {
     ...opening,

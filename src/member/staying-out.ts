@@ -49,7 +49,7 @@ function lostData(outsider: Outsider): string | undefined {
   const { name, members, revision, clientAddress, learners = [] } = holder;
   const target = ['--settings', file, '--endpoints', clientAddress];
   if (!holder.hasQuorum)
-    return `it belongs to a cluster of ${namesText(members)}, which has no quorum. ${name} has that cluster's data (revision ${revision}, at ${clientAddress}). Start any members that are down. If a majority has lost its data, run "quorate backup save FILE --settings ${shellWord(file)} --endpoints ${shellWord(clientAddress)}", and see ${disasterRecoveryGuide}`;
+    return `it belongs to a cluster of ${namesText(members)}, which has no quorum. ${name} has that cluster's data (revision ${revision}, at ${clientAddress}). Start any members that are down. If a majority has lost its data, run "quorate backup save FILE --stale --settings ${shellWord(file)} --endpoints ${shellWord(clientAddress)}", and see ${disasterRecoveryGuide}`;
   if (holder.knowsId) return undefined;
   const replace = learners.includes(self.name) ? '' : `run "${replaceCommand(self, ...target)}", `;
   return `it once joined the cluster of ${namesText(members)}, and has lost its identity with its directory. Unless ${self.name} runs elsewhere, ${replace}stop ${self.name}, and start it once with "${joinCommand(self, file, clientAddress)}"`;

@@ -171,8 +171,31 @@ describe('a client', () => {
     const early = cluster.client().cluster.snapshot();
     await early.next();
     await expect(early.next()).rejects.toMatchObject({ reason: 'UNREACHABLE' });
-    member.onStream(clusterService.snapshot, (_request, stream) => stream.reject('MEMBER_STARTING'));
+    for (const each of cluster.members)
+      each.onStream(clusterService.snapshot, (_request, stream) => stream.reject('MEMBER_STARTING'));
     await expect(cluster.client().cluster.snapshot().next()).rejects.toMatchObject({ reason: 'MEMBER_STARTING' });
+  });
+
+  test('takes a backup from the next member if one is not up to date, but never mixes two', async () => {
+    const collected = async (stale = false) => {
+      const chunks = [];
+      for await (const chunk of cluster.client().cluster.snapshot({ stale })) chunks.push(chunk);
+      return Buffer.concat(chunks).toString();
+    };
+    const respond = (at: number, staleMs: number, sha256 = 'hash') =>
+      cluster.member(at).onStream(clusterService.snapshot, (_request, stream) => {
+        stream.send({ header: { staleMs }, chunk: Buffer.from(`from ${at}`), sha256 });
+        stream.end();
+      });
+    // A member of 0.11.0 ignores the request to fail, and only reports its age.
+    respond(0, 5_000);
+    respond(1, 0);
+    expect([await collected(), await collected(true)]).toEqual(['from 1', 'from 0']);
+    cluster.member(1).onStream(clusterService.snapshot, (_request, stream) => stream.reject('NO_QUORUM'));
+    await expect(collected()).rejects.toMatchObject({ reason: 'NO_QUORUM' });
+    respond(0, 0, '');
+    respond(1, 0);
+    await expect(collected()).rejects.toMatchObject({ reason: 'UNREACHABLE' });
   });
 
   test('lists services and instances', async () => {

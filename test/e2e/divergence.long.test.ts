@@ -5,6 +5,7 @@ import { ExitCode } from '../../src/base/errors.js';
 import { uncoveredBytes } from '../../src/storage/schema.js';
 import { withRaw } from '../storage/directories.js';
 import { TestCluster } from '../support/cluster.js';
+import { quorate } from '../support/command.js';
 import { expectEqualStates } from '../support/equal-states.js';
 import { until } from '../support/until.js';
 
@@ -44,6 +45,10 @@ it("a value modified on one member's disk is detected, and repaired by following
   expect(message).toContain(`stop ${diverged}, move its data directory away and restart it`);
   for (const { name } of cluster.members)
     await until('all members report it', async () => (await alarmsOf(name)).some(({ member }) => member === diverged));
+  expect(await quorate(cluster, 'status', '--timeout', '30s')).toMatchObject({
+    code: 5,
+    errors: expect.stringContaining(`see the corrupt alarm of ${diverged}`),
+  });
   const readyz = async () => (await fetch(`http://${cluster.member(diverged).client}/readyz`)).status;
   expect(await readyz()).toBe(503);
   // The other members serve the diverged member's clients.

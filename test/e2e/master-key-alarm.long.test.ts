@@ -37,6 +37,8 @@ it('status and doctor report a replaced member that lacks the master key, until 
   expect(alarms).toMatchObject([{ kind: 'masterkey', member: name }]);
   expect(alarms[0].message).toContain(`${name} does not have master key k1 (its key file is missing or unusable)`);
   expect(alarms[0].message).not.toContain(cluster.directory);
+  // Only the alarms `history` and `corrupt` change the exit code.
+  expect(await asRoot('status', '--timeout', '30s')).toMatchObject({ code: 0 });
   const doctor = await asRoot('doctor');
   expect(doctor.code).toBe(4);
   expect(doctor.output).toMatch(new RegExp(`failure +members +${name} +alarm masterkey`));

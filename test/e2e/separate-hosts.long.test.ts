@@ -202,7 +202,7 @@ it('members with join files are led to a replacement, and without a quorum to di
 
   await site.moveAside(['n2', 'n3']);
   expect(await failure('n2')).toContain(disasterRecoveryGuide);
-  await site.run('.', `quorate backup save backup --endpoints ${cluster.endpoints[0]} ${ca}`);
+  await site.run('.', `quorate backup save backup --stale --endpoints ${cluster.endpoints[0]} ${ca}`);
   await site.moveAside(['n1']);
   site.copy('backup', ['n1']);
   await site.run('n1', 'quorate backup restore backup --join-file n1.join');

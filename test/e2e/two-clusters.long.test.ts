@@ -11,6 +11,7 @@ import { twoClustersGuide } from '../../src/base/text/history-advice.js';
 import { TestCluster } from '../support/cluster.js';
 import { quorate, start } from '../support/command.js';
 import { expectEqualStates } from '../support/equal-states.js';
+import { freePorts } from '../support/ports.js';
 import { until } from '../support/until.js';
 
 const patiently = { timeoutMs: 60_000 };
@@ -85,7 +86,7 @@ async function keep(cluster: TestCluster, name: string, side: string, quorum: 'a
     cluster,
     quorum === 'a'
       ? `stop ${others.join(', ')}, move their data directories aside, and start them again`
-      : `run "quorate backup save FILE --endpoints ${address}", stop all members, move all data directories aside, run "quorate backup restore FILE", and start the members`,
+      : `run "quorate backup save FILE --stale --endpoints ${address}", stop all members, move all data directories aside, run "quorate backup restore FILE", and start the members`,
   );
 }
 
@@ -169,18 +170,45 @@ it('"quorate up" starts nothing after that edit, and runs all members once they 
   await expectHealthy(cluster);
 });
 
-it('"quorate up" notices renamed members', async () => {
+it('renamed members start no empty cluster, unless their data is moved aside', async () => {
   const cluster = await clusterWithData(2);
   await stop(cluster, namesOf(cluster));
   const settings = readFileSync(cluster.settingsPath, 'utf8');
   writeFileSync(cluster.settingsPath, settings.replace('"n2"', '"b"'));
   expect((await quorate(cluster, 'up')).errors).toContain('If you renamed n2, undo that');
-  writeFileSync(cluster.settingsPath, settings.replace('"n2"', '"b"').replace('"n1"', '"a"'));
-  const up = start(cluster, 'up');
-  await until('the empty cluster is ready', () => up.output.includes('ready:'), 60_000).finally(() =>
-    up.signal('SIGTERM'),
-  );
-  expect((await up.ended()).errors).toMatch(/starting an empty cluster, .* If you renamed n1 or n2, undo that/);
+  const renamed = settings.replace('"n2"', '"b"').replace('"n1"', '"a"');
+  writeFileSync(cluster.settingsPath, renamed);
+  /** Returns the errors of a command that starts members, and its exit code, or "ready". */
+  const attempt = async (...words: string[]) => {
+    const running = start(cluster, ...words);
+    let code: unknown;
+    const ended = running.ended().then((result) => (code = result.code));
+    await until(
+      'it is ready or has ended',
+      () => code !== undefined || /ready:|member is up/.test(running.output),
+      60_000,
+    );
+    const outcome = code ?? 'ready';
+    running.signal('SIGTERM');
+    await ended;
+    return [outcome, running.output + running.errors];
+  };
+  const advice = expect.stringMatching(/If you renamed n1( or n2)?, undo that.*old-/);
+  expect(await attempt('up')).toEqual([ExitCode.SETTINGS, advice]);
+  expect(await attempt('member', '--name', 'a')).toEqual([ExitCode.SETTINGS, advice]);
+
+  const expectReady = async (text: string) => {
+    writeFileSync(cluster.settingsPath, text);
+    expect(await attempt('up')).toEqual(['ready', expect.anything()]);
+    for (const name of ['a', 'b']) await cluster.removeData(name);
+  };
+  // Another cluster may share the directory, if it has its own name or its own addresses.
+  await expectReady(renamed.replace(/^cluster: .*/m, 'cluster: other'));
+  const ports = await freePorts(4);
+  await expectReady(renamed.replace(/127\.0\.0\.1:\d+/g, () => `127.0.0.1:${ports.pop()}`));
+  renameSync(cluster.dataDirectory('n1'), cluster.dataDirectory('old-1767225600'));
+  renameSync(cluster.dataDirectory('n2'), cluster.dataDirectory('old-n2'));
+  await expectReady(renamed);
 });
 
 it('two lost directories have bootstrapped alone: the survivor keeps its data, and becomes the cluster again', async () => {

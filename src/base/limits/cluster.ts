@@ -89,8 +89,8 @@ export const clusterLimits = {
   /** Size of the in-memory cache of current values. */
   valueCacheBytes: 64 * MiB,
   /**
-   * How long a snapshot request waits for a read barrier. After that, the snapshot is taken from this member's local
-   * state.
+   * How long a request for a backup that may be stale waits for a read barrier. After that, the backup is taken from
+   * this member's local state.
    */
   snapshotBarrierMs: 4_000,
   /** A backup is canceled if its queue does not drain for this long, because it keeps obsolete files on the disk. */

@@ -50,8 +50,9 @@ export function statusCommand(terminal: Terminal): Command {
     .addHelpText(
       'after',
       `
-The exit code is 0 if a majority of the members agree on a leader, and 5 otherwise, or if a member belongs to another
-cluster. A member counts as unreachable if it does not respond within 2s, or within --timeout if you specify it.
+The exit code is 0 if a majority of the members agree on a leader, and 5 otherwise, or if a member has diverged or
+belongs to another cluster. A member counts as unreachable if it does not respond within 2s, or within --timeout
+if you specify it.
 
 Examples:
   quorate status
@@ -89,6 +90,12 @@ Examples:
       if (alarmed.length > 0)
         throw new CommandError(
           `the members are not one cluster: see the history alarm of ${namesText(alarmed)}`,
+          CommandExit.UNAVAILABLE,
+        );
+      const diverged = alarmsOf(members).flatMap(({ kind, member }) => (kind === 'corrupt' ? member : []));
+      if (diverged.length > 0)
+        throw new CommandError(
+          `the members' data has diverged: see the corrupt alarm of ${namesText(diverged)}`,
           CommandExit.UNAVAILABLE,
         );
     });

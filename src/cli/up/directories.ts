@@ -2,14 +2,13 @@
  * Checks that the data directories form one cluster, before `quorate up` starts any member. Empty members start fastest,
  * so they could otherwise bootstrap a second cluster while the first one loads its data.
  */
-import { readdir, stat } from 'node:fs/promises';
-import path from 'node:path';
 import { ExitCode, FatalError } from '../../base/errors.js';
 import { joinCommand, renameAdvice, twoClustersGuide } from '../../base/text/history-advice.js';
 import { shellWord } from '../../base/text/shell-word.js';
 import { namesOf, neverJoined } from '../../member/ignored-edits.js';
 import type { Label } from '../../member/repair/label.js';
 import type { MemberSettings, Settings } from '../../member/settings/settings.js';
+import { checkUnlistedData, databaseBytes } from '../../member/unlisted-data.js';
 import { areSeparateClusters, type ClusterHistory, committedHistory } from '../../replica/transport/history.js';
 import { type Terminal, withCommandPath } from '../../terminal/terminal.js';
 
@@ -19,9 +18,14 @@ const smallBytes = 2 ** 20;
 type Holder = MemberSettings & NonNullable<Label['applied']>;
 
 /** @throws FatalError */
-export async function assertOneCluster({ members, file }: Settings, terminal: Terminal): Promise<void> {
+export async function assertOneCluster(settings: Settings, terminal: Terminal): Promise<void> {
+  const { members, file } = settings;
   const sizes = await Promise.all(members.map(({ dataDirectory }) => databaseBytes(dataDirectory)));
-  if (sizes.every((size) => size === undefined)) return warnAboutUnlisted(members, terminal);
+  if (sizes.every((size) => size === undefined)) {
+    const warning = await checkUnlistedData(settings);
+    if (warning) terminal.writeError(`warning: ${warning}`);
+    return;
+  }
   if (members.length === 1 || sizes.every((size = 0) => size > smallBytes)) return;
   const { readLabel } = await import('../../member/repair/label.js');
   const holders: Holder[] = [];
@@ -53,30 +57,8 @@ export async function assertOneCluster({ members, file }: Settings, terminal: Te
   if (2 * lost.length > voters.length) throw lostError(lost, newest, file);
 }
 
-/** A directory is named after its member, so renaming all members leaves their data behind. */
-async function warnAboutUnlisted(members: readonly MemberSettings[], terminal: Terminal): Promise<void> {
-  for (const parent of new Set(members.map(({ dataDirectory }) => path.dirname(dataDirectory)))) {
-    const unlisted: string[] = [];
-    for (const name of await readdir(parent).catch(() => []))
-      if (/^[\w-]+$/.test(name) && (await databaseBytes(path.join(parent, name))) !== undefined) unlisted.push(name);
-    if (unlisted.length > 0)
-      terminal.writeError(
-        `warning: starting an empty cluster, unless one of the members whose data is in ${parent} is running. ${renameAdvice(unlisted)}`.trim(),
-      );
-  }
-}
-
 function historyOf({ membership, era }: Holder): ClusterHistory {
   return committedHistory(membership, era);
-}
-
-/** Returns undefined if the directory holds no database. */
-async function databaseBytes(directory: string): Promise<number | undefined> {
-  const names = await readdir(directory).catch(() => []);
-  const files = names.filter((name) => /\.(?:ldb|log)$/.test(name)).map((name) => path.join(directory, name));
-  const stats = await Promise.all(files.map((each) => stat(each).catch(() => undefined)));
-  const sizes = stats.flatMap((each) => each?.size ?? []);
-  return sizes.length === 0 ? undefined : sizes.reduce((sum, size) => sum + size);
 }
 
 function separateError(sides: readonly (readonly Holder[])[], file: string): FatalError {

@@ -14,12 +14,12 @@ import {
   type TransferLeadershipResponse,
   type UpgradeResponse,
 } from '../../wire/proto/gen/quorate.js';
-import { addAbortListener, removeAbortListener } from '../abort-listeners.js';
+import { flag } from '../checks.js';
 import type { Connection } from '../connection/connection.js';
-import type { Endpoint } from '../connection/endpoint.js';
 import type { RpcResponse } from '../connection/ring.js';
-import { cancelled, type Failure, failureOf } from '../errors.js';
+import { cancelled } from '../errors.js';
 import type { CallOptions } from '../options.js';
+import { streamBackup } from './backup.js';
 
 /** Options for `cluster.status`. */
 export interface StatusOptions extends CallOptions {
@@ -223,67 +223,27 @@ export class ClusterClient {
   }
 
   /**
-   * Streams a consistent backup in chunks. The generator returns the backup's SHA-256 in lowercase hex.
+   * Streams a consistent backup in chunks. The generator returns the backup's SHA-256 in lowercase hex. The backup has
+   * every write that was acknowledged before the call. Members are tried in turn, and share the client's timeout to
+   * confirm that they are up to date.
+   * @throws QuorateError NO_QUORUM if no member can confirm that
    * @throws QuorateError UNREACHABLE if the member fails midway. A backup cannot be resumed on another member.
    * @throws QuorateError BACKUP_CANCELED if the caller stops reading for a minute, or the member's disk fills up
    */
   async *snapshot(options?: {
     readonly signal?: AbortSignal | undefined;
+    /**
+     * Accepts a member without a quorum, whose data may lack acknowledged writes. Only the configured endpoints are
+     * used.
+     */
+    readonly stale?: boolean | undefined;
   }): AsyncGenerator<Uint8Array, string, undefined> {
     if (this.connection.closed) throw cancelled('the client is closed');
-    // A stream that was sent is not retried, so first make a cheap request that logs in or renews the session.
-    const { identity } = this.connection;
-    if (identity.hasSecret) await this.members(options);
-    const { ring } = this.connection;
-    let endpoint = ring.preferred;
-    for (let tried = 1; ; tried++) {
-      const outcome = yield* this.snapshotFrom(endpoint, options);
-      if (typeof outcome === 'string') return outcome;
-      if (!outcome.isUnsent || tried >= ring.size) throw outcome.error;
-      endpoint = ring.failOver(endpoint, outcome.error.message);
-    }
+    const [signal, stale] = [options?.signal, flag(options?.stale ?? false, 'stale')];
+    // A stream is not retried with a new session, so first make a cheap request that logs in or renews it.
+    if (this.connection.identity.hasSecret) await this.members({ signal });
+    return yield* streamBackup(this.connection, stale, signal);
   }
-
-  private async *snapshotFrom(
-    endpoint: Endpoint,
-    options: Pick<CallOptions, 'signal'> | undefined,
-  ): AsyncGenerator<Uint8Array, string | Failure, undefined> {
-    const stream = endpoint.transport.serverStream(
-      clusterService.snapshot,
-      {},
-      this.connection.identity.metadata,
-      true,
-    );
-    const stop = { close: () => stream.cancel() };
-    const waiting = this.connection.stalls.expectResponse();
-    this.connection.adopt(stop);
-    addAbortListener(options?.signal, stop.close);
-    try {
-      if (options?.signal?.aborted) stream.cancel();
-      for await (const { chunk, sha256 } of stream) {
-        waiting.cancel();
-        if (chunk.length > 0) yield chunk;
-        if (sha256 !== '') return sha256;
-      }
-      throw new QuorateError('UNREACHABLE', `${endpoint.address}: the snapshot stream ended early`);
-    } catch (error) {
-      if (options?.signal?.aborted || this.connection.closed)
-        throw cancelled('the snapshot was aborted', options?.signal);
-      if (isCallFailure(error)) return failureOf(error, endpoint.address);
-      throw error;
-    } finally {
-      waiting.cancel();
-      removeAbortListener(options?.signal, stop.close);
-      this.connection.release(stop);
-      // Ignore the error that canceling the stream emits.
-      stream.on('error', () => {});
-      stream.cancel();
-    }
-  }
-}
-
-function isCallFailure(error: unknown): error is Parameters<typeof failureOf>[0] {
-  return error instanceof Object && 'metadata' in error && 'code' in error && 'details' in error;
 }
 
 function clusterMember({ id, name, clientAddress, peerAddress, learner, readReplica }: Member): ClusterMember {

@@ -213,6 +213,13 @@ export class Connection {
     return found;
   }
 
+  /** Adds the members that this endpoint lists, for a caller that cannot wait for the background refresh. Never rejects. */
+  async learnMembers(at: Endpoint, signal: AbortSignal | undefined): Promise<void> {
+    if (this.ring.tuning.membersMs === Number.POSITIVE_INFINITY) return;
+    const members = await this.unary(listMembers, {}, { signal }, at).catch(() => undefined);
+    if (members && !this.isClosed) this.ring.updateMembers(members.addresses, members.hash);
+  }
+
   private failBack(to: Endpoint): void {
     const from = this.ring.preferred;
     if (!this.rebalancer.moveTo(to)) return;

@@ -80,6 +80,12 @@ export class Ring {
     return this.at(this.position);
   }
 
+  /** The endpoints that failover tries, starting with the preferred one. */
+  get inTurn(): Endpoint[] {
+    const { endpoints, position } = this;
+    return [...endpoints.slice(position), ...endpoints.slice(0, position)].filter(({ isForeign }) => !isForeign);
+  }
+
   /** The endpoints that have responded at some time. */
   get responsive(): Endpoint[] {
     return this.endpoints.filter(({ hasResponded, isForeign }) => hasResponded && !isForeign);

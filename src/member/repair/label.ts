@@ -2,8 +2,9 @@
 
 import { ERA_RECORD, type Era, noEra } from '../../core/model/era.js';
 import type { Membership } from '../../core/raft/types.js';
-import { decodeSnapshotRecord, decodeStoredMeta, eraIn } from '../../storage/records.js';
+import { decodeIdentity, decodeSnapshotRecord, decodeStoredMeta, eraIn } from '../../storage/records.js';
 import { generationKey, keyAfter, keys, Prefix, RecordKind, stateKey } from '../../storage/schema.js';
+import type { Identity } from '../../storage/store.js';
 import * as wire from '../../wire/proto/gen/internal.js';
 import { forEachRecord } from './contents.js';
 import { ReadableFiles } from './readable-files.js';
@@ -11,6 +12,7 @@ import { ReadableFiles } from './readable-files.js';
 export interface Label {
   /** False if the member has never taken part in Raft. */
   readonly isUsed: boolean;
+  readonly identity?: Identity | undefined;
   /** Undefined if it has applied nothing. */
   readonly applied?: { readonly index: number; readonly membership: Membership; readonly era: Era };
 }
@@ -29,12 +31,17 @@ export async function readLabel(directory: string): Promise<Label | undefined> {
   };
   const generation = (await read(keys.generation, (value) => wire.Generation.decode(value).number)) ?? 1;
   const state = await read(stateKey(generation), decodeStoredMeta);
-  if (!state) return { isUsed: (await read(keys.hardState, () => true)) ?? false };
+  const identity = await read(keys.identity, decodeIdentity);
+  if (!state) return { identity, isUsed: (await read(keys.hardState, () => true)) ?? false };
   const eraKey = Buffer.concat([
     generationKey(Prefix.machine, generation),
     Buffer.of(RecordKind.named),
     Buffer.from(ERA_RECORD),
   ]);
   const era = await read(eraKey, (value, key) => eraIn(decodeSnapshotRecord(key, value)));
-  return { isUsed: true, applied: { index: state.appliedIndex, membership: state.membership, era: era ?? noEra } };
+  return {
+    identity,
+    isUsed: true,
+    applied: { index: state.appliedIndex, membership: state.membership, era: era ?? noEra },
+  };
 }

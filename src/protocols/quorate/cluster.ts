@@ -84,7 +84,7 @@ export function serveCluster(table: Handlers, replica: Replica, options: Cluster
   serveMembers(table, tickets);
   table.unary(clusterService.upgrade, withPermission(need.members, onUpgrade));
   table.unary(clusterService.compact, onCompact);
-  table.serverStream(clusterService.snapshot, (_request, call) => streamSnapshot(call));
+  table.serverStream(clusterService.snapshot, streamSnapshot);
 }
 
 export function plainCondition({ affected, ...fields }: ClusterCondition) {

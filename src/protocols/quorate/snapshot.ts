@@ -3,11 +3,11 @@ import type { Running } from '../../server/call/message-stream.js';
 import type { StreamingCall } from '../../server/call/streaming-call.js';
 import { SnapshotStreamer } from '../../server/grpc/snapshot-streamer.js';
 import type { Snapshot } from '../../storage/store.js';
-import { type ResponseHeaderIn, SnapshotResponse } from '../../wire/proto/gen/quorate.js';
+import { type ResponseHeaderIn, type SnapshotRequest, SnapshotResponse } from '../../wire/proto/gen/quorate.js';
 
 /** Streams a snapshot of the member's state in chunks, with backpressure. The last message carries its hash. */
-export function streamSnapshot(call: StreamingCall): Running {
-  return new SnapshotSender(call).start();
+export function streamSnapshot({ confirmWithinMs }: SnapshotRequest, call: StreamingCall): Running {
+  return new SnapshotSender(call).start(confirmWithinMs);
 }
 
 class SnapshotSender extends SnapshotStreamer {

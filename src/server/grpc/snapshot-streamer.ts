@@ -5,6 +5,8 @@ import type { Snapshot } from '../../storage/store.js';
 import type { Running } from '../call/message-stream.js';
 import type { StreamingCall } from '../call/streaming-call.js';
 
+const maxConfirmMs = 60_000;
+
 /** Streams a snapshot of the member's state in chunks, with backpressure. Subclasses encode the protocol's messages. */
 export abstract class SnapshotStreamer implements Running {
   private cancelled = false;
@@ -20,9 +22,10 @@ export abstract class SnapshotStreamer implements Running {
   /** Returns the messages to send after the last chunk. */
   protected abstract lastMessages(snapshot: Snapshot): Promise<readonly Buffer[]>;
 
-  start(): this {
+  /** @param confirmWithinMs if positive, the call fails unless a quorum confirms in time that this member is up to date */
+  start(confirmWithinMs = 0): this {
     this.call.require(need.snapshot);
-    void this.run().catch(this.call.fail);
+    void this.run(confirmWithinMs).catch(this.call.fail);
     return this;
   }
 
@@ -31,8 +34,8 @@ export abstract class SnapshotStreamer implements Running {
     this.resume();
   }
 
-  private async run(): Promise<void> {
-    await this.catchUp();
+  private async run(confirmWithinMs: number): Promise<void> {
+    await this.catchUp(confirmWithinMs);
     if (this.cancelled) return;
     const snapshot = await this.call.openSnapshot();
     try {
@@ -50,12 +53,15 @@ export abstract class SnapshotStreamer implements Running {
   }
 
   /**
-   * Waits for a read barrier, so that the backup includes all acknowledged writes. Without quorum the backup is taken
-   * anyway, because this member may be the only one left.
+   * Waits for a read barrier, so that the backup includes all acknowledged writes. Unless the caller requires that, the
+   * backup is taken without a quorum too, because this member may be the only one left.
    */
-  private catchUp(): Promise<void> {
-    return new Promise((resolve) => {
-      const waiting = this.call.readBarrier(this.call.waitAtMost(limits.snapshotBarrierMs), () => resolve());
+  private catchUp(confirmWithinMs: number): Promise<void> {
+    return new Promise((resolve, reject) => {
+      const deadline = this.call.waitAtMost(Math.min(confirmWithinMs, maxConfirmMs) || limits.snapshotBarrierMs);
+      const waiting = this.call.readBarrier(deadline, (error) =>
+        error && confirmWithinMs ? reject(error) : resolve(),
+      );
       this.resume = () => {
         waiting.cancel();
         resolve();

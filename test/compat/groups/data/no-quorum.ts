@@ -61,7 +61,7 @@ async function runAlone({ checks }: Play, { cluster, leader: name, acknowledged 
     );
   });
   await checks.check('alone, the member saves what it has applied as a backup', async () => {
-    const saved = await cluster.cliOrThrow('new', 'backup save saved --json', address);
+    const saved = await cluster.cliOrThrow('new', 'backup save saved --stale --json', address);
     const { revision } = z.object({ revision: z.number() }).parse(JSON.parse(saved));
     const applied = acknowledged.filter((write) => write.revision <= revision);
     checks.note(`the backup has ${applied.length} of ${acknowledged.length} writes`);

@@ -64,8 +64,8 @@ export async function heldOnOldData(play: Play): Promise<void> {
       cluster.start('n1', 'new');
       await cluster.status('n1');
       const alone = new Session(versions.new.command, cluster, 'n1');
-      await alone.cli('backup save denied', { code: 6 });
-      await runAsRoot(alone, 'backup save saved');
+      await alone.cli('backup save denied --stale', { code: 6 });
+      await runAsRoot(alone, 'backup save saved --stale');
     });
     await cluster.down();
 
