@@ -31,7 +31,7 @@ it('adds a command, flag, setting or route only by decision', () => {
     topLevelCommands: 46,
     commands: 168,
     globalFlags: 12,
-    flags: 757,
+    flags: 758,
     settings: 96,
     routes: 125,
   });
