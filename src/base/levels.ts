@@ -27,6 +27,8 @@ export const MIN_LEVEL = 23;
 export const since = {
   /** The auth change `narrowToken`, with which the removal of a namespace takes grants from a token. */
   tokenNarrowing: 24,
+  /** A status override of DOWN outlasts its instance by a year instead of a day. */
+  lastingMaintenance: 24,
 } as const satisfies Record<string, number>;
 
 /** The highest feature level that this version supports. */

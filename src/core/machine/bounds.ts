@@ -50,10 +50,12 @@ const first: Bounds = {
 export const boundsAt: BoundsAt = () => first;
 
 // These constants must also match on all members, as must the defaults in src/core/model/service-settings.ts and
-// src/core/model/instance-status.ts. So far they are the same at every feature level.
+// src/core/model/instance-status.ts.
 
-/** How long a status override is kept after its instance is removed. */
+/** How long a drain or a weight override is kept after its instance is removed. Every deployment may leave some. */
 export const INSTANCE_OVERRIDE_RETENTION_MS = 86_400_000;
+/** The same for maintenance mode, from `since.lastingMaintenance`. A repair can take weeks. */
+export const MAINTENANCE_RETENTION_MS = 365 * 86_400_000;
 /** How many superseded registrations an instance remembers. An older registration can take the instance over again. */
 export const MAX_FORMER_LEASES = 16;
 /**

@@ -90,7 +90,7 @@ export class Registrar {
 
   /**
    * Clears the override that an earlier registration left, if one of these operators set it. This needs no permission.
-   * Overrides last a day, but deployments for other registries disable an instance, stop it, and expect it back enabled.
+   * Overrides outlast it, but deployments for other registries disable an instance, stop it, and expect it back enabled.
    * @param goneForMs the minimum time since the instance left. It is accurate only after a write, which advances the
    * cluster clock.
    */

@@ -1,13 +1,15 @@
 /**
  * Status and weight overrides. They are stored under `/quorate/mark/` and `/quorate/weight/`, separately from the
- * registration, and last until an operator clears them or the instance has been gone for a day. Each override is
- * attached to an internal lease, which is renewed while the instance is listed and once more when it is removed.
+ * registration, and last until an operator clears them or the instance has been gone for a day, or for a year in
+ * maintenance mode (the status DOWN). Each override is attached to an internal lease, which is renewed while the instance
+ * is listed and once more when it is removed.
  */
 import { assert } from '../../../base/assert.js';
 import { type Key, NO_LEASE } from '../../../base/ids.js';
 import { objectBytes } from '../../../base/json/json-object.js';
+import { since } from '../../../base/levels.js';
 import { instanceOverrideRoots, REGISTRY_ROOT, statusOverrideKey, weightKey } from '../../model/registry-keys.js';
-import { INSTANCE_OVERRIDE_RETENTION_MS } from '../bounds.js';
+import { INSTANCE_OVERRIDE_RETENTION_MS, MAINTENANCE_RETENTION_MS } from '../bounds.js';
 import type { KeyEntry } from '../kv/key-index.js';
 import { grant } from '../leases/grant.js';
 import type { Lease } from '../leases/leases.js';
@@ -23,7 +25,9 @@ export function statusOverrideOf({ keys }: Parts, instance: Key): StatusOverride
 
 /** Sets the override in the open revision, or clears it if `override` is undefined. */
 export function setStatusOverride(parts: Parts, instance: Key, override: StatusOverride | undefined): void {
-  writeRecord(parts, statusOverrideKey(instance), override && statusOverrideJson(override));
+  const isMaintenance = override?.status === 'DOWN' && parts.level >= since.lastingMaintenance;
+  const retentionMs = isMaintenance ? MAINTENANCE_RETENTION_MS : INSTANCE_OVERRIDE_RETENTION_MS;
+  writeRecord(parts, statusOverrideKey(instance), override && statusOverrideJson(override), retentionMs);
 }
 
 export function weightOverrideOf({ keys }: Parts, instance: Key): WeightOverride | undefined {
@@ -33,22 +37,21 @@ export function weightOverrideOf({ keys }: Parts, instance: Key): WeightOverride
 
 /** Sets the weight override in the open revision, or clears it. */
 export function setWeightOverride(parts: Parts, instance: Key, override: WeightOverride | undefined): void {
-  writeRecord(parts, weightKey(instance), override && objectBytes({ ...override }));
+  writeRecord(parts, weightKey(instance), override && objectBytes({ ...override }), INSTANCE_OVERRIDE_RETENTION_MS);
 }
 
-function writeRecord(parts: Parts, key: Key, json: Uint8Array | undefined): void {
+function writeRecord(parts: Parts, key: Key, json: Uint8Array | undefined, retentionMs: number): void {
   const { keys, leases } = parts;
   const entry = keys.index.get(key);
   const lease = entry?.live ? leases.get(entry.lease) : undefined;
-  if (json !== undefined) keys.put(key, json, (lease ?? createOverrideLease(parts)).id);
-  else if (entry?.live) {
-    keys.delete(key, entry);
-    if (lease !== undefined) leases.remove(lease);
-  }
+  const isKept = json !== undefined && (parts.level < since.lastingMaintenance || lease?.ttlMs === retentionMs);
+  if (json !== undefined) keys.put(key, json, (isKept && lease ? lease : createOverrideLease(parts, retentionMs)).id);
+  else if (entry?.live) keys.delete(key, entry);
+  if (lease !== undefined && !isKept) leases.remove(lease);
 }
 
-function createOverrideLease(parts: Parts): Lease {
-  const granted = grant(parts, NO_LEASE, INSTANCE_OVERRIDE_RETENTION_MS, 'machine');
+function createOverrideLease(parts: Parts, retentionMs: number): Lease {
+  const granted = grant(parts, NO_LEASE, retentionMs, 'machine');
   assert(granted.kind === 'granted', 'the override retention time must be positive');
   return granted.lease;
 }

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { since } from '../../../../src/base/levels.js';
 import { replaySince } from '../../../../src/core/machine/replay-levels.js';
 import { deregister, keepAlive, leaseId, putService, range, register, revoke, setStatus, text } from '../builders.js';
 import { Driver } from '../driver.js';
@@ -241,6 +242,38 @@ test.each([
     join(driver);
     expect(fields(driver)).toMatchObject({ status: counts });
   }
+});
+
+test.each([
+  ['DOWN', 365],
+  ['DRAINING DOWN', 365],
+  ['DRAINING', 1],
+  ['DOWN DRAINING', 1],
+])('the overrides %s outlast their instance by %i days', (statuses, days) => {
+  for (const early of [1, 0]) {
+    const driver = new Driver(0);
+    driver.level = since.lastingMaintenance;
+    join(driver);
+    for (const status of statuses.split(' ')) driver.ok(setStatus('i1', status, operator), 'setStatus');
+    driver.run(deregister('i1'));
+    driver.advance(days * DAY - early);
+    expect(driver.machine.status().leases).toBe(early);
+    expect(driver.rebuilt().status()).toEqual(driver.machine.status());
+    join(driver);
+    expect(fields(driver)?.status).toBe(early ? statuses.split(' ').at(-1) : 'UP');
+  }
+});
+
+test('maintenance from before the upgrade lasts once it is set again', () => {
+  const driver = overrideDriver();
+  join(driver);
+  driver.run(setStatus('i1', 'DOWN', operator));
+  driver.run(deregister('i1'));
+  driver.level = since.lastingMaintenance;
+  driver.ok(setStatus('i1', 'DOWN', operator), 'setStatus');
+  driver.advance(30 * DAY);
+  join(driver);
+  expect(fields(driver)?.status).toBe('DOWN');
 });
 
 test('can override a recently expired or already overridden instance, but not an unknown one', () => {
