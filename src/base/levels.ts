@@ -29,6 +29,8 @@ export const since = {
   tokenNarrowing: 24,
   /** A status override of DOWN outlasts its instance by a year instead of a day. */
   lastingMaintenance: 24,
+  /** The TTL check of an imported Consul service. An older member would take such a copy for a direct registration. */
+  expiringCopies: 24,
 } as const satisfies Record<string, number>;
 
 /** The highest feature level that this version supports. */

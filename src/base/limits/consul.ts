@@ -14,6 +14,8 @@ export const consulLimits = {
   agentLeaseMs: 15_000,
   /** A lost host is removed with its services after this long, as in Consul. */
   lostHostMs: 72 * 3_600_000,
+  /** An imported service that Consul was checking turns critical this long after an import last confirmed it. */
+  importedCopyMs: 24 * 3_600_000,
   /** Maximum size of the values that one transaction reads. */
   consulTxnResultBytes: 64 * 1024 * 1024,
   /** Every distinct query string adds a cached response, so the cache is cleared when it reaches this size. */

@@ -1,8 +1,9 @@
 /**
  * Copies Consul's nodes, services and check results, and compares the cluster with Consul. The cluster runs no health
- * checks for a copied service.
+ * checks for a copied service, so a copy expires unless it is renewed.
  */
 import * as z from 'zod';
+import { limits } from '../../../base/limits.js';
 import { findSameInstance, hostsOf, type Placement } from '../../../core/model/same-instance.js';
 import {
   type Catalog,
@@ -24,6 +25,8 @@ const markersSchema = z.object({
   Nodes: z.array(z.object({ Node: z.string(), Moved: z.boolean() })),
   Services: z.array(z.object({ Node: z.string(), ID: z.string(), Moved: z.boolean() })),
 });
+/** How often a copy is renewed within its lifetime. */
+const renewalsPerLifetime = 24;
 const resultSchema = z.object({ Changed: z.boolean() });
 
 export interface SourceCatalog extends Catalog {
@@ -54,6 +57,8 @@ export class CatalogCopy {
   /** The cluster's error for each entry that it rejected. */
   private readonly rejected = { nodes: new Map<string, string>(), services: new Map<string, string>() };
 
+  private renewAt = 0;
+
   constructor(
     private readonly cluster: ConsulServer,
     private readonly state: Pick<ConsulImportState, 'nodes' | 'services'>,
@@ -74,6 +79,10 @@ export class CatalogCopy {
     const moved = movedServices(wanted, services);
     await each(wanted, ([key, entry]) => this.put(services, key, entry, moved.has(key) ? 'move' : 'set'));
     await each(gone(nodes, source.nodes), (key) => this.delete(nodes, key));
+    const now = performance.now();
+    if (now < this.renewAt) return;
+    await each(wanted, ([key, entry]) => this.renew(services, key, entry));
+    if (!signal?.aborted) this.renewAt = now + limits.importedCopyMs / renewalsPerLifetime;
   }
 
   async compare(source: SourceCatalog, comparison: SourceComparison): Promise<void> {
@@ -98,6 +107,13 @@ export class CatalogCopy {
       )
         comparison.differences.add(
           'services whose node has moved to the cluster, but fails a check in Consul',
+          nameOf(services, key),
+        );
+    const hours = limits.importedCopyMs / 3_600_000;
+    for (const [key, { expires }] of services.entries)
+      if (expires)
+        comparison.notImported.add(
+          `monitoring; these services turn critical within ${hours} hours, unless they register in the cluster or are imported again`,
           nameOf(services, key),
         );
     const copies = [...wanted].filter(([key]) => services.markers.get(key) !== 'moved');
@@ -152,7 +168,7 @@ export class CatalogCopy {
       ...node,
       Meta: undefined,
       NodeMeta: node.Meta,
-      ...('service' in entry && { Service: entry.service }),
+      ...('service' in entry && { Service: entry.service, Expires: entry.isMonitored }),
       Checks: checks,
     };
     const { status, text } = await this.cluster.put(importPath, JSON.stringify(body));
@@ -163,6 +179,14 @@ export class CatalogCopy {
     this.rejected[noun].delete(key);
     written.set(key, entryDigest(entry));
     if (this.cluster.parse(importPath, text, resultSchema).Changed) this.copied[noun].puts++;
+  }
+
+  private async renew({ entries, markers }: Table<CatalogService>, key: string, entry: CatalogService): Promise<void> {
+    const { node, service, isMonitored } = entry;
+    if (markers.get(key) !== 'copy' || !(isMonitored || entries.get(key)?.expires)) return;
+    const body = { Verb: 'renew', Node: node.Node, Service: { ID: service.ID }, Expires: isMonitored };
+    // A member of the last release rejects the verb, but its copies do not expire.
+    await this.cluster.put(importPath, JSON.stringify(body));
   }
 
   private async delete(table: Table<Entry>, key: string): Promise<void> {

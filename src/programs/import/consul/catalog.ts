@@ -1,6 +1,7 @@
 /** Reads a catalog through Consul's API, normalized so that Consul's and the cluster's catalogs can be compared. */
 import * as z from 'zod';
 import { membersService } from '../../../core/model/agent-record.js';
+import { expiryCheckId } from '../../../core/model/copy-expiry.js';
 import { ignoreSplitParameter } from '../../../wire/agent.js';
 import { type Blocking, type ConsulServer, pathOf } from './consul-server.js';
 import { listOf, orElse, text } from './json.js';
@@ -45,6 +46,10 @@ export interface CatalogNode {
 
 export interface CatalogService extends CatalogNode {
   readonly service: z.output<typeof serviceSchema>;
+  /** True if Consul would notice its failure, through its agent or a check that runs. */
+  readonly isMonitored: boolean;
+  /** True for a copy that has the expiry check. That check is not among `checks`. */
+  readonly expires: boolean;
 }
 
 export interface Catalog {
@@ -96,7 +101,9 @@ export async function readCatalog(server: ConsulServer): Promise<Catalog> {
     const response = await server.get(`health/service/${pathOf(name)}?${ignoreSplitParameter}`, entriesSchema);
     filtered ||= response.filtered;
     for (const { Node: node, Service: service, Checks: checks } of response.found) {
-      const own = checks.filter(({ ServiceID }) => ServiceID !== '');
+      const expiry = checks.find(({ CheckID }) => CheckID === expiryCheckId(service.ID));
+      const own = checks.filter((check) => check.ServiceID !== '' && check !== expiry);
+      const isMonitored = checks.some((check) => check.CheckID === 'serfHealth' || isRun(check));
       // The node may have been registered after the list of nodes was read.
       if (!nodes.has(node.Node))
         nodes.set(node.Node, { node, checks: checks.filter(({ ServiceID }) => ServiceID === '') });
@@ -104,7 +111,13 @@ export async function readCatalog(server: ConsulServer): Promise<Catalog> {
         servers.add(node.Node);
         continue;
       }
-      services.set(serviceKey(node.Node, service.ID), { node, service, checks: own });
+      services.set(serviceKey(node.Node, service.ID), {
+        node,
+        service,
+        checks: own,
+        isMonitored,
+        expires: expiry !== undefined,
+      });
       if (name !== membersService && name !== service.Service && name.toLowerCase() === service.Service.toLowerCase())
         mixedSpellings.add(service.Service);
     }
@@ -112,6 +125,11 @@ export async function readCatalog(server: ConsulServer): Promise<Catalog> {
   for (const { node } of services.values()) servers.delete(node.Node);
   for (const name of servers) nodes.delete(name);
   return { nodes, services, mixedSpellings, filtered, indexes };
+}
+
+/** Returns false for a check whose status is only ever written, such as that of an external service. */
+export function isRun({ Type }: Check): boolean {
+  return Type !== '' && Type !== 'maintenance';
 }
 
 /** Resolves when a node, service or check has changed since the catalog was read, or after the wait time. */

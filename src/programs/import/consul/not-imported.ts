@@ -1,6 +1,6 @@
 /** Lists the Consul features and data that cannot be imported. */
 import * as z from 'zod';
-import { type Catalog, forEachConcurrently } from './catalog.js';
+import { type Catalog, forEachConcurrently, isRun } from './catalog.js';
 import type { ConsulServer } from './consul-server.js';
 import type { Findings } from './findings.js';
 import { listOf, text } from './json.js';
@@ -73,7 +73,6 @@ export function listCatalogFeatures({ nodes, services }: Catalog, findings: Find
     if (service.SocketPath !== '') findings.add('socket paths of services', name);
   }
   for (const { checks } of [...nodes.values(), ...services.values()])
-    for (const { Node, CheckID, Type } of checks)
-      if (Type !== '' && Type !== 'maintenance')
-        findings.add('check definitions; only the status of these checks is copied', `${Node}/${CheckID}`);
+    for (const { Node, CheckID } of checks.filter(isRun))
+      findings.add('check definitions; only the status of these checks is copied', `${Node}/${CheckID}`);
 }

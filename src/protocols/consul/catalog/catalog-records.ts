@@ -83,12 +83,14 @@ export class CatalogWriter {
   /**
    * Creates or replaces a service. The service keeps its existing checks, unless it is being imported from a Consul
    * cluster (`kind` is 'copy').
+   * @param added checks of the member's own making
    */
   setService(
     { name, address }: NodeRecord,
     service: CatalogService,
     checks: readonly CatalogCheck[] = [],
     kind: 'own' | 'copy' = 'own',
+    added: readonly CheckRecord[] = [],
   ): void {
     const { namespace, call } = this.request;
     const definition = serviceDefinition(name, {
@@ -97,7 +99,7 @@ export class CatalogWriter {
       // The Go client sends zeros for weights that are not set.
       Weights: service.Weights?.Passing === 0 && !service.Weights.Warning ? undefined : service.Weights,
     });
-    const records = this.recordsOf(name, checks);
+    const records = lastOfEachId([...this.recordsOf(name, checks), ...added]);
     this.permissions.writeOnNode(name);
     this.permissions.register(definition, records);
     if (kind === 'own') takeOverService(this.request, this.txn, definition, address);

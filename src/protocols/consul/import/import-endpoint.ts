@@ -5,10 +5,14 @@
  */
 import type * as z from 'zod';
 import type { Key } from '../../../base/ids.js';
+import { since } from '../../../base/levels.js';
+import { limits } from '../../../base/limits.js';
+import { wallNow } from '../../../base/wall-clock.js';
 import { type CheckRecord, textOfKeyPart } from '../../../core/model/agent-record.js';
+import { expiryCheck, expiryCheckId } from '../../../core/model/copy-expiry.js';
 import { hostsOf } from '../../../core/model/same-instance.js';
 import { consulError } from '../../../foreign/consul/error.js';
-import { listOf, struct, text, textMap } from '../../../foreign/consul/json-body.js';
+import { flag, listOf, struct, text, textMap } from '../../../foreign/consul/json-body.js';
 import { checkCheckCount } from '../../../foreign/consul/record-limits.js';
 import { type RecordTxn, transact } from '../../../server/call/record-txn.js';
 import { scan } from '../../../server/paging/scan.js';
@@ -17,6 +21,7 @@ import { indexedAgents } from '../catalog/index-records.js';
 import { nodeIn, registrationOf } from '../catalog/registrations.js';
 import { entireCatalog, toChangeNodes } from '../catalog/service-permissions.js';
 import { instancesOn } from '../catalog/service-writes.js';
+import { restartTtl, setChecks } from '../checks/check-writes.js';
 import type { ConsulRequest, Json } from '../http/request.js';
 import { nodeAndId, servicesOf } from '../names.js';
 import type { Endpoints } from '../router.js';
@@ -45,6 +50,8 @@ const writeBody = struct({
   TaggedAddresses: textMap,
   Service: catalogService,
   Checks: listOf(catalogCheck, checkCheckCount),
+  /** Whether the service turns critical unless it is renewed. */
+  Expires: flag,
 });
 type WriteBody = z.output<typeof writeBody>;
 
@@ -90,7 +97,8 @@ function onWrite(request: ConsulRequest): void {
       if (verb === 'set') return service ? writer.setService(id, service, body) : writer.setNode(body);
       if (verb === 'delete') return service ? writer.deleteService(id) : writer.deleteNode();
       if (verb === 'move' && service) return writer.moveService(id);
-      throw consulError(400, 'Verb must be "set" or "delete", or "move" for a service');
+      if (verb === 'renew' && service) return writer.renewService(id, body);
+      throw consulError(400, 'Verb must be "set" or "delete", or "move" or "renew" for a service');
     },
     (isChanged) => request.reply({ Changed: isChanged }),
   );
@@ -131,7 +139,7 @@ class CopyWriter {
     return isCopy;
   }
 
-  setService(id: string, service: CatalogService, { Checks = [] }: WriteBody): boolean {
+  setService(id: string, service: CatalogService, body: WriteBody): boolean {
     const { txn, node } = this;
     if (this.isLiveService(id)) {
       markServiceMoved(txn, node, id);
@@ -139,10 +147,28 @@ class CopyWriter {
     }
     const record = nodeIn(txn, node);
     if (!record) throw consulError(409, `Node "${node}" has not been imported`);
-    this.catalog.setService(record, service, Checks, 'copy');
+    this.catalog.setService(record, service, body.Checks, 'copy', this.expiryChecks(id, body));
     const hosts = hostsOf({ nodeAddress: record.address, address: service.Address || record.address });
     markServiceCopied(txn, node, id, service.Service ?? service.Name ?? '', hosts);
     return true;
+  }
+
+  /** Confirms a copy that has not changed at the source. */
+  renewService(id: string, body: WriteBody): boolean {
+    const { txn, node } = this;
+    const registration = registrationOf(txn, node, id);
+    if (!registration || markerOf(txn.get(serviceMarkerKey(node, id))) !== 'copy') return false;
+    const { checks = [] } = registration.json.agent;
+    const known = checks.find((check) => check.id === expiryCheckId(id));
+    const wanted = this.expiryChecks(id, body);
+    if (known?.status === 'passing' && wanted.length > 0) restartTtl(txn, node, known.id, limits.importedCopyMs);
+    else if (known || wanted.length > 0)
+      setChecks(txn, { node, registration }, [...checks.filter((check) => check !== known), ...wanted], wallNow());
+    return false;
+  }
+
+  private expiryChecks(id: string, { Expires }: WriteBody): readonly CheckRecord[] {
+    return Expires && this.txn.machine.level >= since.expiringCopies ? [expiryCheck(id, wallNow())] : [];
   }
 
   /** Records that a service has migrated to Quorate under a different node or ID. */
@@ -183,6 +209,12 @@ class CopyWriter {
   }
 }
 
-function runsChecks({ checks = [] }: { readonly checks?: readonly CheckRecord[] }): boolean {
-  return checks.some(({ definition }) => definition !== undefined);
+function runsChecks({
+  id = '',
+  checks = [],
+}: {
+  readonly id?: string;
+  readonly checks?: readonly CheckRecord[];
+}): boolean {
+  return checks.some((check) => check.definition !== undefined && check.id !== expiryCheckId(id));
 }

@@ -1,5 +1,8 @@
 import { rm } from 'node:fs/promises';
-import { beforeEach, describe, expect, it } from 'vitest';
+import { beforeEach, describe, expect, it, onTestFinished } from 'vitest';
+import { ttlSpan } from '../../../../src/protocols/consul/names.js';
+import { runChecks } from '../../../protocols/consul/run-checks.js';
+import { overrideLimit } from '../../../support/override-limit.js';
 import { until } from '../../../support/until.js';
 import { Users } from '../../../support/users.js';
 import { alive, type FakeCheck, type FakeConsul, type FakeNode } from './fake-consul.js';
@@ -27,6 +30,59 @@ const register = async (fields: object = {}): Promise<void> => {
   const body = { Name: 'web', Port: 80, Check: { TTL: '1h', Status: 'passing' }, ...fields };
   expect((await test.cluster.put('agent/service/register', body)).status).toBe(200);
 };
+
+describe('a copy that nothing monitors', () => {
+  const hour = 3_600_000;
+  const advance = (hours: number) => test.cluster.api.replica.advance(hours * hour);
+  const timers = () =>
+    test.cluster.api.replica.machine.keysAt({
+      ...ttlSpan,
+      revision: test.cluster.api.replica.machine.revision,
+      limit: 9,
+    }).keys;
+  beforeEach(() => {
+    const checks = runChecks(test.cluster.api.replica);
+    onTestFinished(() => checks.stop());
+  });
+
+  it('turns critical a day after the last import, unless Consul did not monitor it either', async () => {
+    consul.setNode('checked', webNode('127.0.0.2', [ping], []));
+    consul.setNode('agent', webNode('127.0.0.3', []));
+    consul.setNode('external', webNode('127.0.0.4', [{ CheckID: 'static', Status: 'passing' }], []));
+    const { text } = await test.run();
+    advance(23);
+    const { revision } = test.cluster.api.replica.machine;
+    expect(await test.run()).toEqual(equal);
+    expect(test.cluster.api.replica.machine.revision).toBe(revision);
+    advance(23);
+    expect([await passing(), timers().length]).toEqual([3, 2]);
+    advance(1);
+    await until('the copies expire', async () => (await passing()) === 1);
+    expect(text).toMatch(/turn critical within 24 hours.*\(2\)/);
+    consul.setNode('agent', undefined);
+    expect(await test.run()).toEqual(equal);
+    expect([await passing(), await test.instances('web')]).toEqual([2, ['checked/web', 'external/web']]);
+  });
+
+  it('is renewed by --follow', async () => {
+    overrideLimit('importedCopyMs', 24);
+    consul.setNode('a', webNode('127.0.0.2'));
+    const stop = await test.follow();
+    advance(1);
+    // Any change starts a pass, as does the end of a blocking query.
+    consul.setNode('b', webNode('127.0.0.3', [], []));
+    await until('the copy has a new timer', async () => (await passing()) === 2 && timers().length === 1);
+    expect(await stop()).toEqual(equal);
+  });
+
+  it('no longer expires once its program has registered', async () => {
+    consul.setNode('a', webNode('127.0.0.2'));
+    await test.run();
+    test.callFrom('127.0.0.2');
+    await register({ Check: undefined });
+    expect([await test.instances('web'), timers()]).toEqual([['ip-127-0-0-2/web'], []]);
+  });
+});
 
 describe.each(['a second run', '--follow'])('%s', (mode) => {
   const maintenance = critical('_service_maintenance:web');
