@@ -114,10 +114,10 @@ export const consulOperations: readonly Operation[] = [
   ),
   call('GET /v1/internal/import', {}),
   call('PUT /v1/internal/import', { body: { Verb: 'set', ...node, Checks: [catalogCheck] } }),
-  ...['set', 'move', 'delete'].map((Verb) =>
+  ...['set', 'renew', 'move', 'delete'].map((Verb) =>
     call(
       'PUT /v1/internal/import',
-      { body: { Verb, Node: 'node-$n', Service: { ID: 'copy-$n', Service: 'copy-$n', Port: 80 } } },
+      { body: { Verb, Node: 'node-$n', Service: { ID: 'copy-$n', Service: 'copy-$n', Port: 80 }, Expires: true } },
       ofNode,
     ),
   ),
