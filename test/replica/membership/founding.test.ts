@@ -1,5 +1,5 @@
 import { afterEach, expect, it } from 'vitest';
-import { MIN_LEVEL } from '../../../src/base/levels.js';
+import { KNOWN_LEVEL, MIN_LEVEL } from '../../../src/base/levels.js';
 import type { Command } from '../../../src/core/machine/commands/all.js';
 import { MemoryCluster, type TestMember } from '../harness.js';
 
@@ -89,7 +89,7 @@ it.each([
   await cluster.converged();
   for (const member of cluster.members) await member.stop();
   for (const member of cluster.members)
-    await Object.assign(member, { enableAuth: noHash, minLevel: MIN_LEVEL, knownLevel: MIN_LEVEL }).start();
+    await Object.assign(member, { enableAuth: noHash, minLevel: MIN_LEVEL, knownLevel: KNOWN_LEVEL }).start();
   await allServe();
   for (const { fatal, running } of cluster.members)
     expect([fatal, running.machine.auth.enabled]).toEqual([undefined, false]);

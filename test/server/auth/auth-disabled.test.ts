@@ -2,7 +2,9 @@
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { keyOf } from '../../../src/base/ids.js';
 import { authService, lockService, maintenanceService } from '../../../src/wire/proto/gen/etcd.js';
+import { clusterService } from '../../../src/wire/proto/gen/quorate.js';
 import { until } from '../../support/until.js';
+import { Users } from '../../support/users.js';
 import { type Api, startApi } from '../api-client.js';
 
 let api: Api;
@@ -32,6 +34,17 @@ it('responds without a quorum to etcd auth queries and to requests that a follow
     { text: 'etcdserver: not leader' },
     { code: 12 },
   ]);
+});
+
+it('holds a membership change on the leader of a new cluster, and denies it once root exists', async () => {
+  const { client, replica } = api;
+  Object.assign(replica, { isEmpty: true, quorum: false });
+  const removed = client.failure(clusterService.removeMember, { name: 'n2' });
+  await until('it waits', () => replica.waiting > 0 || replica.changes.length > 0);
+  new Users(replica).enable();
+  Object.assign(replica, { isEmpty: false, quorum: true });
+  expect(await removed).toMatchObject({ reason: 'LOGIN_REQUIRED' });
+  expect(replica.changes).toEqual([]);
 });
 
 it('serves metrics only for GET, even during shutdown', async () => {
