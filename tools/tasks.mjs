@@ -102,7 +102,7 @@ const tasks = {
       vitest('test/release', 'test/release/chart.verify.ts'),
     ],
     deploy: [
-      'The procedures of docs/operations on hosts in network namespaces; parts: production, systemd, agent-shutdown, operations, slow-links, container, compose, kubernetes (11 min; needs root and Prometheus)',
+      'The procedures of docs/operations on hosts in network namespaces; parts: production, systemd, by-hand, agent-shutdown, operations, slow-links, container, compose, kubernetes (11 min; needs root and Prometheus)',
       {
         needs: ['root', 'iproute2', 'podman', 'compose', 'kubernetes', 'promtool'],
         reads: ['src/console', 'deploy', ...adapters('dns', 'etcd', 'nacos', 'xds')],

@@ -21,6 +21,9 @@ END`;
 
 test("on a shutdown, the agent leaves before the host's services stop", async () => {
   const client = (await site.deploy()).client(hosts(1, 3));
+  const token =
+    await site.type(`quorate token create agent --grant 'node write web-1' --grant 'service register default/web' \\
+    --out agent.token > /dev/null; cat agent.token`);
   await site.on(
     host,
     `${unit('web', '')}
@@ -28,8 +31,10 @@ test("on a shutdown, the agent leaves before the host's services stop", async ()
     mkdir /etc/quorate/agent.d
     echo '{"service": {"name": "web", "port": 8080}}' > /etc/quorate/agent.d/web.json
     echo '${await site.type('cat certs/ca.crt')}' > /etc/quorate/ca.crt
+    (umask 027; echo '${token.trim()}' > /etc/quorate/agent.token; chgrp quorate /etc/quorate/agent.token)
     echo 'QUORATE_ENDPOINTS=${host}:7101
     QUORATE_CACERT=/etc/quorate/ca.crt
+    QUORATE_TOKEN_FILE=/etc/quorate/agent.token
     QUORATE_OPTIONS=--node web-1' > /etc/default/quorate-agent
     systemctl enable --now quorate-agent web worker
     systemctl restart quorate-agent`,

@@ -7,12 +7,14 @@ import { underLoad } from './load.js';
 import { Members } from './members.js';
 import { images, podman } from './podman.js';
 import { hosts, page, programs } from './site.js';
+import { Stranger } from './stranger.js';
 
 const all = hosts(1, 2, 3);
 const names = ['n1', 'n2', 'n3'];
 const machines = Hosts.make(all);
 const desk = new Desk();
 let members: Members;
+let stranger: Stranger;
 
 /**
  * The hosts share one Podman store and file system, so containers, directories and volumes are named after their
@@ -29,19 +31,23 @@ function commandsFor(name: string): string {
 beforeAll(async () => {
   machines.enter(programs);
   await desk.type('quorate certs ca --cluster shop');
-  members = new Members(desk.ca);
+  members = new Members(desk.ca, desk.rootPassword);
+  stranger = new Stranger(() => all);
   for (const [position, host] of all.entries()) {
     const name = names[position] ?? '';
     await desk.type(`quorate invite ${name} ${host}\n${commandsFor(name)}`, machines.nameOf(host));
   }
 });
 afterAll(async () => {
+  await stranger?.stop();
   await members?.close();
   await podman('rm', '--force', '--ignore', '--time=0', ...names);
   await podman('volume', 'rm', '--force', ...names);
   await machines.remove();
   desk.remove();
 });
+
+test('no member has served an anonymous request', () => stranger.expectDenied());
 
 test('the image adds little to its base and does not run as root', async () => {
   const sizeOf = async (image: string) => Number(await podman('image', 'inspect', '--format={{.Size}}', image));

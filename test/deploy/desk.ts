@@ -19,6 +19,10 @@ export class Desk {
     return readFileSync(this.file('certs/ca.crt'), 'utf8');
   }
 
+  get rootPassword(): string {
+    return readFileSync(this.file('certs/root.password'), 'utf8').trim();
+  }
+
   file(name: string): string {
     return path.join(this.directory, name);
   }

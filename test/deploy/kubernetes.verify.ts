@@ -3,7 +3,7 @@
  * docs/operations/kubernetes.md.
  */
 import path from 'node:path';
-import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
+import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { RunningCommand } from '../support/command.js';
 import { Hosts } from '../support/hosts.js';
 import { missingTool } from '../support/tool.js';
@@ -12,19 +12,21 @@ import { api, ControlPlane } from './control-plane.js';
 import { Desk } from './desk.js';
 import { FakeNode } from './fake-node.js';
 import { namespace } from './pod.js';
-import { podman } from './podman.js';
 import { kubernetesPage, programs } from './site.js';
+import { Stranger } from './stranger.js';
 
 const tools = ['kube-apiserver', 'kube-controller-manager', 'kubectl'];
 const isMissing = tools.some((name) => missingTool(name, name));
 if (isMissing) console.warn(`skipped: the manifests need ${tools.join(', ')} on the PATH`);
 
 /**
- * `kubectl exec` needs a kubelet, so Podman handles it. An API server warning, such as a Pod Security violation, fails
+ * `kubectl exec` needs a kubelet, so Podman handles it, and logs in as root. An API server warning, such as a Pod Security violation, fails
  * the command.
  */
 const kubectl = `kubectl() {
-  if [ "$3" = exec ]; then pod=$4; shift 5; podman exec "$pod" "$@"; else command kubectl --warnings-as-errors "$@"; fi
+  [ "$3" = exec ] || { command kubectl --warnings-as-errors "$@"; return; }
+  pod=$4; shift 5
+  podman exec --interactive --env QUORATE_TOKEN= --env QUORATE_USER=root --env QUORATE_PASSWORD="$(cat certs/root.password)" "$pod" "$@"
 }`;
 const elsewhere = '10.0.0.150';
 
@@ -35,6 +37,7 @@ describe.skipIf(isMissing)('on Kubernetes', () => {
   let node: FakeNode;
 
   const type = (commands: string) => desk.type(`${kubectl}\n${commands}`);
+  const quorate = (pod: string, line: string) => type(`kubectl -n quorate exec ${pod} -- quorate ${line}`);
   const follow = (heading: string) => type(kubernetesPage.blocks('sh', heading).join(''));
   /** The plain manifests have no Helm release, and `verify -- manifests procedures` covers the workstation's CLI. */
   const scale = (heading: string) =>
@@ -51,7 +54,7 @@ describe.skipIf(isMissing)('on Kubernetes', () => {
   const voters = (count: number, pod = 'quorate-0') =>
     soon(`the cluster has ${count} voters`, async () => {
       const { members }: { members: { id: number; learner: boolean }[] } = JSON.parse(
-        await podman('exec', pod, 'quorate', 'cluster', 'members', '--json'),
+        await quorate(pod, 'cluster members --json'),
       );
       return members.length === count && members.every(({ learner }) => !learner) && members.map(({ id }) => id);
     });
@@ -76,9 +79,12 @@ describe.skipIf(isMissing)('on Kubernetes', () => {
     desk.remove();
   });
 
-  test('three pods bootstrap a cluster', async () => {
+  test('three pods bootstrap a cluster, and serve no anonymous request', async () => {
     await follow('Prepare');
+    const stranger = new Stranger(() => [...node.running.values()].map(({ address }) => address));
+    onTestFinished(() => stranger.stop());
     await follow('Install with kubectl');
+    await stranger.expectDenied();
     await voters(3);
   });
 
@@ -87,9 +93,13 @@ describe.skipIf(isMissing)('on Kubernetes', () => {
     // A private mount namespace gives only this program the pods' /etc/hosts.
     const withNames = ['unshare', '--mount', 'sh', '-c', 'mount --bind "$0" /etc/hosts && exec "$@"', node.hostsFile];
     const line = [...withNames, process.execPath, '--import=tsx', path.join(import.meta.dirname, 'pod-program.ts')];
-    const program = new RunningCommand(
-      machines.start(elsewhere, line, { env: { ...process.env, QUORATE_CACERT: desk.file('certs/ca.crt') } }),
-    );
+    const env = {
+      ...process.env,
+      QUORATE_CACERT: desk.file('certs/ca.crt'),
+      QUORATE_USER: 'root',
+      QUORATE_PASSWORD: desk.rootPassword,
+    };
+    const program = new RunningCommand(machines.start(elsewhere, line, { env }));
     await until('the client is sending requests', () => program.output !== '' || program.errors !== '');
     await follow('Roll out a change');
     program.signal('SIGTERM');
@@ -127,9 +137,9 @@ describe.skipIf(isMissing)('on Kubernetes', () => {
       kubectl -n quorate create secret generic quorate-keys --from-file=secrets.keys`);
     // Unlike the kubelet, the fake one updates volumes only when a pod starts.
     await follow('Roll out a change');
-    await podman('exec', 'quorate-0', 'quorate', 'secrets', 'use', 'k1');
-    await type('printf hidden | podman exec --interactive quorate-0 quorate config put prod/password --secret -');
-    expect(await podman('exec', 'quorate-2', 'quorate', 'config', 'get', 'prod/password')).toContain('hidden');
+    await quorate('quorate-0', 'secrets use k1');
+    await type('printf hidden | kubectl -n quorate exec quorate-0 -- quorate config put prod/password --secret -');
+    expect(await quorate('quorate-2', 'config get prod/password')).toContain('hidden');
   });
 
   test('a bootstrap pod that lost its volume recovers from the others', async () => {
@@ -139,7 +149,10 @@ describe.skipIf(isMissing)('on Kubernetes', () => {
     );
   });
 
-  test('new pods join automatically', async () => {
+  test('new pods join with a token', async () => {
+    await quorate('quorate-0', 'token create join --grant members --ttl 1h --out join.token');
+    await type(`podman cp quorate-0:/var/lib/quorate/join.token .
+      kubectl -n quorate create secret generic quorate-join --from-file=token=join.token`);
     await scale('Scale up');
     await voters(5);
   });
@@ -155,14 +168,9 @@ describe.skipIf(isMissing)('on Kubernetes', () => {
     await voters(5);
   });
 
-  test('removed pods rejoin with a token when authentication is enabled', async () => {
+  test('removed pods rejoin', async () => {
     await scale('Scale down');
     await voters(3);
-    await type(`as_root() { podman exec --env QUORATE_USER=root --env QUORATE_PASSWORD=of-the-tests quorate-0 quorate "$@"; }
-      echo of-the-tests | podman exec --interactive quorate-0 quorate auth enable --new-password-file /dev/stdin --yes
-      as_root token create join --grant members --ttl 1h --out join.token
-      podman cp quorate-0:/var/lib/quorate/join.token .
-      kubectl -n quorate create secret generic quorate-join --from-file=token=join.token`);
     await scale('Scale up');
     await voters(5, 'quorate-4');
   });

@@ -11,13 +11,21 @@ export class Members {
   /** Applies to the clients that are created afterward. */
   access: Omit<ConnectOptions, 'endpoints'> = {};
 
-  constructor(private readonly ca: string) {}
+  constructor(
+    private readonly ca: string,
+    private readonly rootPassword: string,
+  ) {}
 
   options(hosts: readonly string[]) {
     return { endpoints: hosts.map((host) => `${host}:7101`), tls: { ca: this.ca }, ...this.access };
   }
 
-  client(hosts: readonly string[], tuning: Partial<Tuning> = {}, credentials: Credentials = {}): QuorateClient {
+  /** @param credentials by default root's */
+  client(
+    hosts: readonly string[],
+    tuning: Partial<Tuning> = {},
+    credentials: Credentials = { user: 'root', password: this.rootPassword },
+  ): QuorateClient {
     const client = connectWith({ ...this.options(hosts), ...credentials }, tuning);
     this.clients.push(client);
     return client;

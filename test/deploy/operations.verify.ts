@@ -68,23 +68,33 @@ afterAll(async () => {
   rmSync(directory, { recursive: true });
 });
 
-test('create users, and enable authentication on a cluster that is in use', async () => {
+test('create users, admit anonymous clients, and enable authentication on an open cluster that is in use', async () => {
   await perform(security, 'Access control examples', async (step) => {
-    const starts = ['role add web', 'user add ci', 'role add monitoring', 'role add api', 'role add patroni'];
+    const starts = ['role add web', 'user add ci', 'role add api', 'role add patroni'];
     await site.typeInTerminal(starts.map((start) => step(`quorate ${start}`)).join('\n'));
     await site.type(step('quorate run').replace('…', '--service prod/api --port 8080 -- true'));
   });
+  await site.type(monitoring.blocks('sh', 'Prometheus metrics').join(''));
   await site.type(`quorate grant api config write '*'; quorate grant api service register 'prod/*'`);
   await distribute('api.token', 'prometheus.token');
   client = members.client(three, {}, { tokenFile: local('api.token') });
+  const anonymous = members.client(three, {}, {});
+  await perform(security, 'Clients without credentials', async (step) => {
+    const instance = { namespace: 'default', service: 'old', id: 'a', address: programs, port: 80 };
+    await site.type(step('quorate grant').split('\nquorate revoke')[0] ?? '');
+    await (await anonymous.registry.register(instance)).close();
+    expect(await site.type(step('quorate grant').replace(/^.*\n/, ''))).toMatch(/10\.0\.0\.200 .*Regist/);
+    await expect(anonymous.registry.register(instance)).rejects.toMatchObject({ reason: 'LOGIN_REQUIRED' });
+  });
+  await site.type('quorate auth disable --yes');
+  await anonymous.config.get('prod/greeting');
   await underLoad(client, () =>
     perform(security, 'Enable authentication', async (step) => {
       expect(await site.type(step('quorate auth enable --dry-run'))).toContain(programs);
       expect(await site.typeInTerminal(step('quorate auth enable  '))).toContain('root');
     }),
   );
-  await expect(members.client(three).config.get('prod/greeting')).rejects.toMatchObject({ reason: 'LOGIN_REQUIRED' });
-  await site.rememberPassword();
+  await expect(anonymous.config.get('prod/greeting')).rejects.toMatchObject({ reason: 'LOGIN_REQUIRED' });
 });
 
 test('change the settings, and upgrade and restart the members in turn', async () => {
@@ -125,8 +135,7 @@ test('inspect the cluster, set quotas and verify the audit log', async () => {
 test('Prometheus scrapes every member, and loads the alert rules', async () => {
   await site.type(`(cd checkout && ${commandsOf(monitoring, 'Alerts')})`);
   await distribute('checkout/alerts.yml');
-  const settings = parse(commandsOf(monitoring, 'Prometheus metrics'));
-  settings.scrape_configs[0].authorization = { credentials_file: 'prometheus.token' };
+  const settings = parse(monitoring.blocks('yaml', 'Prometheus metrics').join(''));
   writeFileSync(local('prometheus.yml'), JSON.stringify({ ...settings, global: { scrape_interval: '2s' } }));
   const prometheus = launch(
     [

@@ -50,7 +50,7 @@ afterAll(async () => {
   await removeDirectory(prometheus);
 });
 
-test('steps 1 and 2: three members with TLS and backups', async () => {
+test('steps 1 and 2: three members with TLS, authentication and backups', async () => {
   await site.open([...members, ...applications]);
   // The checklist asks for NTP and SSDs, whereas these hosts have wrong clocks and share a disk that may be busy.
   for (const host of members)
@@ -61,11 +61,11 @@ test('steps 1 and 2: three members with TLS and backups', async () => {
     );
   await site.type(`sudo rm /usr/local/bin/quorate\n${installCli}`);
   await save('settings.yml', page.blocks('yaml').join(''));
-  await site.type(next());
-  await expectWarnings('auth', 'monitoring', 'quotas');
+  await site.install(() => site.type(next()));
+  await expectWarnings('monitoring', 'quotas');
 });
 
-test('step 3: authentication and quotas', async () => {
+test('step 3: quotas', async () => {
   await site.type(next());
   await expectWarnings('monitoring');
   const anonymous = `quorate config list prod --endpoints ${members[0]}:7101 --cacert certs/ca.crt`;
@@ -75,7 +75,6 @@ test('step 3: authentication and quotas', async () => {
 test('step 4: Prometheus scrapes every member', async () => {
   await site.type(next());
   const config = parse(new Page('docs/operations/monitoring.md').blocks('yaml', 'Prometheus metrics').join(''));
-  Object.assign(config.scrape_configs[0], parse(/`(authorization: .*?)`/.exec(page.text)?.[1] ?? ''));
   writeFileSync(path.join(prometheus, 'prometheus.yml'), stringify({ ...config, global: { scrape_interval: '2s' } }));
   cpSync(path.join(root, 'deploy/prometheus/alerts.yml'), path.join(prometheus, 'alerts.yml'));
   for (const file of ['certs/ca.crt', 'prometheus.token'])

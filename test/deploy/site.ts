@@ -11,12 +11,11 @@ import { Hosts } from '../support/hosts.js';
 import { Line, type Quality } from './line.js';
 import { Members } from './members.js';
 import { images, podman, podmanEnvironment } from './podman.js';
+import { Stranger } from './stranger.js';
 
 export const page = new Page('docs/operations/deploy.md');
 export const kubernetesPage = new Page('docs/operations/kubernetes.md');
 export const securityPage = new Page('docs/operations/security.md');
-/** What the operator types at every password prompt. */
-export const password = 'correct horse battery';
 export const hosts = (...numbers: number[]) => numbers.map((number) => `10.0.0.${number}`);
 export const desk = '10.0.0.100';
 /** The address of this process. */
@@ -35,13 +34,24 @@ export class Site {
   private readonly containers: string[] = [];
   private readonly lines: Line[] = [];
   private members: Members | undefined;
+  /** Root's password, which the operator types at every password prompt. */
+  private password = '';
 
   /** Deploys the cluster of the section "Install with systemd". */
   async deploy(): Promise<Members> {
     await this.open(hosts(1, 2, 3));
-    await this.follow('Install with systemd');
-    this.members = new Members(await this.type('cat certs/ca.crt'));
+    await this.install(() => this.follow('Install with systemd'));
+    this.password = (await this.type('cat certs/root.password')).trim();
+    this.members = new Members(await this.type('cat certs/ca.crt'), this.password);
     return this.members;
+  }
+
+  /** Runs commands that install the first three members, and asserts that those never serve an anonymous request. */
+  async install(commands: () => Promise<unknown>): Promise<void> {
+    const stranger = new Stranger(() => hosts(1, 2, 3));
+    await commands()
+      .then(() => stranger.expectDenied())
+      .finally(() => stranger.stop());
   }
 
   /** Starts the workstation and these hosts. */
@@ -95,7 +105,7 @@ export class Site {
     return podman('exec', ...this.shell(commands));
   }
 
-  /** The same in a terminal, where the operator confirms every question and types `password`. */
+  /** The same in a terminal, where the operator confirms every question and types root's password. */
   async typeInTerminal(commands: string): Promise<string> {
     const env = { ...process.env, ...podmanEnvironment };
     const terminal = spawn('podman', ['exec', '--interactive', '--tty', ...this.shell(commands)], { env });
@@ -107,7 +117,7 @@ export class Site {
         /(\[y\/N\] )|(password[^\n]*: $)/i.exec(stripVTControlCharacters(screen.slice(answered))) ?? [];
       if (!isQuestion && !isPassword) return;
       answered = screen.length;
-      terminal.stdin.write(`${isQuestion ? 'y' : password}\r`);
+      terminal.stdin.write(`${isQuestion ? 'y' : this.password}\r`);
     });
     const [code] = await once(terminal, 'close');
     if (code !== 0) throw new Error(`${commands} exited with ${code}:\n${screen}`);
@@ -117,12 +127,6 @@ export class Site {
   private shell(commands: string): string[] {
     const script = `cd; . ./.variables; set -a\n${commands}\nexport -p > ~/.variables`;
     return ['--user=admin', this.machines.nameOf(desk), 'bash', '-ec', script];
-  }
-
-  /** Lets later commands and clients log in as root without a prompt. */
-  async rememberPassword(): Promise<void> {
-    await this.type(`(umask 077; echo '${password}' > root.password); QUORATE_PASSWORD_FILE=$PWD/root.password`);
-    if (this.members) this.members.access = { ...this.members.access, user: 'root', password };
   }
 
   /** Runs commands as root on a host. */

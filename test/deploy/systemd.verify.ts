@@ -3,7 +3,7 @@ import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
 import { until } from '../support/until.js';
 import { underLoad } from './load.js';
 import type { Members } from './members.js';
-import { hosts, page, Site, securityPage } from './site.js';
+import { hosts, page, Site } from './site.js';
 
 const [first, second, third] = ['10.0.0.1', '10.0.0.2', '10.0.0.3'] as const;
 const three = hosts(1, 2, 3);
@@ -16,8 +16,6 @@ const unit = async (host: string, property: string) =>
 
 beforeAll(async () => {
   members = await site.deploy();
-  await site.typeInTerminal(securityPage.blocks('sh', 'Enable authentication').join(''));
-  await site.rememberPassword();
 });
 afterEach(async ({ task }) => {
   if (task.result?.state === 'fail') console.error(await site.logs());

@@ -42,8 +42,8 @@ it('each access control example grants its own permissions and no others', async
     return (await runCli(words, { endpoints: address, environment, typed: ['typed', 'typed'] })).code;
   };
   const root = { QUORATE_TOKEN: new Users(api.replica).enable().session('root') };
-  const recipes = new Page('docs/operations/security.md')
-    .blocks('sh')
+  const recipes = ['security', 'monitoring']
+    .flatMap((name) => new Page(`docs/operations/${name}.md`).blocks('sh'))
     .filter((block) => block.includes('quorate user add'));
   expect(recipes).toHaveLength(5);
   for (const [, ...words] of callsIn(recipes.join('\n'))) expect(await quorate(words, root), words.join(' ')).toBe(0);

@@ -55,7 +55,6 @@ test('the sync exports and imports in two namespaces', async () => {
     kubectl create namespace trial`);
   await cluster.ready('quorate', 'quorate-', 3);
   cluster.connect();
-  await cluster.anonymously('quorate auth enable --yes --new-password-file root.password');
   await cluster.followNotes(await upgrade());
   for (const [kubernetes, quorate] of Object.entries(values.sync.namespaces)) {
     await cluster.type(`quorate service register ${quorate}/db ${programs}:5432 --detach --ttl 1h`);

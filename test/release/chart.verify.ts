@@ -18,6 +18,6 @@ test('the chart runs three members', async () => {
   ]);
   await cluster.ready('quorate', 'quorate-', 3);
   cluster.connect();
-  await cluster.anonymously('quorate config put prod/greeting hello');
-  expect(await cluster.anonymously('quorate config get prod/greeting')).toContain('hello');
+  await cluster.type('quorate config put prod/greeting hello');
+  expect(await cluster.type('quorate config get prod/greeting')).toContain('hello');
 });

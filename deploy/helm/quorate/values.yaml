@@ -13,7 +13,7 @@ members:
   # Set this to false to install only the syncs or the agent, for the members at connection.endpoints.
   enabled: true
 
-# The number of members, 3 to 7. Run "quorate cluster remove" before you lower it.
+# The number of members, 3 to 7. Those after the third need secrets.join. Run "quorate cluster remove" before you lower it.
 replicas: 3
 
 # Require a separate node for each member. Set this to false only on a development cluster, such as kind or minikube.
@@ -81,7 +81,7 @@ listen: 0.0.0.0
 
 # The Service "quorate", which clients connect to.
 service:
-  # ClusterIP, NodePort or LoadBalancer. Enable authentication before you expose the members.
+  # ClusterIP, NodePort or LoadBalancer.
   type: ClusterIP
   annotations: {}
   # The networks that may connect to a load balancer, such as [10.20.0.0/16]. Empty allows all.
@@ -89,7 +89,7 @@ service:
 
 # Serve xDS on port 7501, for gRPC clients and Envoy (docs/guides/xds.md).
 xds: false
-# Serve DNS on port 7301 of the Service quorate-dns, over UDP and TCP (docs/guides/dns.md).
+# Serve DNS on port 7301 of the Service quorate-dns, over UDP and TCP. Grant the role dns its services (docs/guides/dns.md).
 dns: false
 # Serve Nacos clients on ports 8848 and 9848 (docs/compatibility/nacos.md).
 nacos: false
@@ -101,7 +101,7 @@ serviceAccount:
 
 # Names of Secrets that you create in the release's namespace.
 secrets:
-  # ca.crt, and quorate-N.crt and quorate-N.key for each pod. Required.
+  # ca.crt, and quorate-N.crt and quorate-N.key for each pod. Required. A new cluster also needs root.hash.
   certs: quorate-certs
   # The key "token": a join token, which new pods need when authentication is enabled.
   join: quorate-join

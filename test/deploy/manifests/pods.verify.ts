@@ -56,11 +56,12 @@ test('members start with DNS, Nacos, extra CAs and an unquoted "off"', async () 
   const resolver = new Resolver();
   resolver.setServers([`${member?.address}:7301`]);
   expect(await resolver.resolve4('0a000005.addr.quorate')).toEqual(['10.0.0.5']);
+  cluster.connect();
+  await type('quorate grant anonymous service read default');
   const response = await fetch(`http://${member?.address}:8848/nacos/v1/ns/instance/list?serviceName=web`);
   expect(await response.json()).toMatchObject({ hosts: [] });
   expect(member?.log).not.toContain('extra certs');
-  cluster.connect();
-  await cluster.anonymously('quorate auth enable --yes --new-password-file root.password');
+  await type('quorate revoke anonymous service read default');
 });
 
 test("the sync becomes ready with the grants and the rule in the chart's notes", async () => {

@@ -4,14 +4,15 @@
  */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { connect as connectTls } from 'node:tls';
-import { afterAll, expect, test } from 'vitest';
+import { afterAll, expect, onTestFinished, test } from 'vitest';
 import { connect, type QuorateClient } from '../../../src/client/index.js';
 import { Page } from '../../docs/page.js';
 import { ViewObserver } from '../../support/observers.js';
 import { until } from '../../support/until.js';
 import { underLoad } from '../load.js';
 import { kubernetesPage as guide, programs } from '../site.js';
-import { commandsIn, ProcessCluster, rootPassword } from './process-cluster.js';
+import { Stranger } from '../stranger.js';
+import { commandsIn, ProcessCluster } from './process-cluster.js';
 
 const cluster = new ProcessCluster();
 const { desk, node } = cluster;
@@ -43,7 +44,7 @@ async function follow(page: Page, heading: string): Promise<string> {
 function inTerminal(commands: string): Promise<string> {
   writeFileSync(desk.file('typed.sh'), commands);
   return cluster.anonymously(`: > screen
-    (until grep -qi 'password for\\|^script done' screen; do sleep 0.2; done; echo '${rootPassword}') |
+    (until grep -qi 'password for\\|^script done' screen; do sleep 0.2; done; echo '${desk.rootPassword}') |
       script --quiet --return --flush --command 'sh typed.sh' screen`);
 }
 
@@ -66,7 +67,7 @@ afterAll(async () => {
   await client?.close();
 });
 
-test('install, connect from the workstation and enable authentication', async () => {
+test('install without serving an anonymous request, and connect from the workstation', async () => {
   writeFileSync(desk.file('policies.yaml'), guide.blocks('yaml', 'Pod policies').join(''));
   writeFileSync(
     desk.file('values.yaml'),
@@ -75,12 +76,14 @@ test('install, connect from the workstation and enable authentication', async ()
   await follow(guide, 'Prepare');
   await cluster.anonymously(`quorate secrets keygen k1
     kubectl -n quorate create secret generic quorate-keys --from-file=secrets.keys`);
+  const stranger = new Stranger(() => node.pods('quorate', 'quorate-').map(({ address }) => address));
+  onTestFinished(() => stranger.stop());
   const [check = ''] = commandsIn(await install());
-  expect(await cluster.anonymously(check)).toContain('leader');
+  await stranger.expectDenied();
+  expect(await inTerminal(check)).toContain('leader');
 
   const [, , status = ''] = guide.blocks('sh', 'Connect from your workstation');
   cluster.connect();
-  await cluster.anonymously('quorate auth enable --yes --new-password-file root.password');
   expect((await inTerminal(status)).match(/leader|follower/g)).toHaveLength(3);
 });
 
@@ -211,7 +214,7 @@ test('uninstall, and install again on the same volumes', async () => {
   await soon('the exported pods have left', () => Object.keys(web.now ?? {}).length === 0);
   await soon('all pods are gone', async () => (await kubectl('-n quorate get pods -o name')) === '');
   const [check = ''] = commandsIn(await install('--set replicas=5'));
-  expect((await inTerminal(`${check.trimEnd()} --user root`)).match(/leader|follower/g)).toHaveLength(5);
+  expect((await inTerminal(check)).match(/leader|follower/g)).toHaveLength(5);
   expect(await text('prod/state')).toBe('saved');
 });
 

@@ -1,5 +1,4 @@
 /** A real control plane with RBAC and one ProcessNode, and a workstation that runs the commands of the docs. */
-import { writeFileSync } from 'node:fs';
 import { afterAll, afterEach, beforeAll } from 'vitest';
 import { Hosts } from '../../support/hosts.js';
 import { until } from '../../support/until.js';
@@ -9,13 +8,11 @@ import { kubernetesPage, programs } from '../site.js';
 import { ProcessNode } from './process-node.js';
 import type { RunningPod } from './running-pod.js';
 
-export const rootPassword = 'a long password';
-
 export class ProcessCluster {
   readonly desk = new Desk();
   private readonly machines = Hosts.make([]);
   readonly node = new ProcessNode(this.machines, this.desk.file('node'));
-  /** The commands that point the CLI at the members. */
+  /** The commands that point the CLI at the members, and log in. */
   private connection = '';
 
   /** Registers the hooks that run the cluster for the tests of a file. */
@@ -23,7 +20,6 @@ export class ProcessCluster {
     const controlPlane = new ControlPlane();
     beforeAll(async () => {
       this.machines.enter(programs);
-      writeFileSync(this.desk.file('root.password'), rootPassword, { mode: 0o600 });
       await controlPlane.start(
         this.desk,
         ['--authorization-mode=RBAC'],
@@ -50,14 +46,14 @@ export class ProcessCluster {
     this.connection = variables;
   }
 
-  /** Runs commands without a Quorate login. The workstation resolves none of the cluster's names. */
-  anonymously(commands: string): Promise<string> {
+  /** Runs commands, after `connect()` as Quorate's user root. The workstation resolves none of the cluster's names. */
+  type(commands: string): Promise<string> {
     return this.desk.type(`export PATH="${import.meta.dirname}:$PATH" PODS=node\n${this.connection}\n${commands}`);
   }
 
-  /** Runs commands as Quorate's user root. */
-  type(commands: string): Promise<string> {
-    return this.anonymously(`export QUORATE_USER=root QUORATE_PASSWORD_FILE=root.password\n${commands}`);
+  /** Runs commands without a Quorate login. */
+  anonymously(commands: string): Promise<string> {
+    return this.type(`unset QUORATE_USER QUORATE_PASSWORD_FILE\n${commands}`);
   }
 
   /** Runs the commands that Helm printed for the authorization of the sync and the agent. */
