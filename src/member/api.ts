@@ -113,6 +113,8 @@ export interface ApiOptions {
   /** host:port of a port without TLS for liveness probes and metrics. */
   readonly probes?: string | undefined;
   readonly checks?: Pick<HealthChecks, 'lastProbes' | 'tryChecks'>;
+  /** See CallsOptions. */
+  readonly expectsAuth?: boolean | undefined;
   /** Where health checks may connect. */
   readonly checkTargets?: TargetRules | undefined;
   /** The origin at which people open the console. */
@@ -176,6 +178,7 @@ export function assembleApi(options: ApiOptions): Api {
     freshness: new Freshness(replica, options.freshness),
     prometheus: options.releases && new Prometheus(options.releases.prometheus, isDrill),
     tls,
+    expectsAuth: options.expectsAuth,
   });
   const onSlow = (sinceMs: number) => options.connections.onSlowAccepts?.(sinceMs);
   const security = new PortSecurity({ port: 'client', tls, log, onSlow });

@@ -296,6 +296,7 @@ function apiSettings(context: MemberContext) {
     freshness: stateAge(self.dataDirectory, context.downMs, context.log),
     eureka,
     apollo: settings.apollo,
+    expectsAuth: startsClosed(settings),
     webhookTargets: settings.webhooks,
     issuers: settings.issuers,
     releases: settings.releases,

@@ -45,6 +45,7 @@ function member(name: string, leader: string, term = 3): MemberView {
     diskReserveBytes: 0,
     exposedZnodes: 0,
     drill: false,
+    unprotected: false,
     safeguards: null,
     recentSyncMs: 0,
     cpu: null,

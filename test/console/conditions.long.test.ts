@@ -27,11 +27,12 @@ const replicas = { namespace: 'quorate-sync', service: 'eu' };
 
 interface Options {
   readonly level?: number;
+  readonly expectsAuth?: boolean;
   /** Enables TLS, with a member certificate that lasts this long. */
   readonly certificateDays?: number;
 }
 
-async function startMember({ level = KNOWN_LEVEL, certificateDays }: Options = {}) {
+async function startMember({ level = KNOWN_LEVEL, certificateDays, expectsAuth }: Options = {}) {
   const replica = Object.assign(new FakeReplica({ level }), { leadsSinceMs: Date.now() });
   replica.advance(Date.now() - WALL - 60_000);
   const ca = certificateDays === undefined ? undefined : await authority();
@@ -40,7 +41,11 @@ async function startMember({ level = KNOWN_LEVEL, certificateDays }: Options = {
     ...({ credentials, minVersion: 'TLSv1.2', certificates: 'optional', allowsPlaintext: () => true } as const),
     clients: new ClientCertificates(credentials),
   };
-  const api = await startApi(undefined, { tls, alarms: { set: (kind, all) => replica.raise(kind, all) } }, replica);
+  const api = await startApi(
+    undefined,
+    { tls, expectsAuth, alarms: { set: (kind, all) => replica.raise(kind, all) } },
+    replica,
+  );
   onTestFinished(() => api.stop());
   const { port } = api.server;
   const address = `127.0.0.1:${port}`;
@@ -91,6 +96,7 @@ const cases: Record<ConditionKind, Case> = {
     text: 'n2 is unreachable',
     instead: { status: /n2 +unreachable/, doctor: /failure +ports +n2/, metrics: /^quorate_members 2$/m },
   },
+  'auth-disabled': { expectsAuth: true, enter() {}, text: /authentication is disabled, and other hosts can reach n1/i },
   'member-not-voting': {
     enter: ({ replica }) => Object.assign(replica, { recovering: true }),
     text: 'n1 lost its data and is recovering',

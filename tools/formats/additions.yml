@@ -6,3 +6,6 @@
 - level: tokenNarrowing
   paths:
     - 'commands[changeAuth] = {.action="narrowToken"}'
+- needsNoLevel: Older members only pass a report on, and ignore the fields that they do not know.
+  paths:
+    - 'peerResults[status].report.unprotected'

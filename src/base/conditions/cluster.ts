@@ -112,6 +112,21 @@ export function unfinishedUpgrade(cluster: ClusterFacts): Occurrence[] {
   ];
 }
 
+export function authDisabled(cluster: ClusterFacts): Occurrence[] {
+  const affected = reportsOf(cluster).flatMap(({ name, unprotected }) => (unprotected ? name : []));
+  if (affected.length === 0) return [];
+  return [
+    {
+      subject: 'cluster',
+      title: 'Authentication is disabled',
+      message: `authentication is disabled, and other hosts can reach ${namesText(affected)}: anyone who can connect has full access`,
+      remedy:
+        'list the clients that need credentials with "quorate auth enable --dry-run", then run "quorate auth enable". To stay open, add "auth: off" to the settings, and restart the members',
+      affected,
+    },
+  ];
+}
+
 export const aclBypassAdvice =
   'run "quorate auth enable", or give ZooKeeper clients the dedicated port ("zookeeper" in each member\'s settings) and block their access to the client port';
 

@@ -16,6 +16,7 @@ export interface MemberReportFacts {
   readonly recovering?: boolean | undefined;
   readonly steppedAside?: boolean | undefined;
   readonly diskStalled?: boolean | undefined;
+  readonly unprotected?: boolean | undefined;
   readonly cpuStarved?: boolean | undefined;
   readonly appliedIndex?: number;
   readonly knownLevel?: number;

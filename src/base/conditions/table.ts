@@ -14,6 +14,7 @@ import {
 } from './changes.js';
 import {
   alarms,
+  authDisabled,
   type ClusterFacts,
   drillCopy,
   exposedZnodes,
@@ -92,6 +93,7 @@ export const conditionTypes = {
     doctor: 'a check of its own, which also names the cause',
     metrics: "Prometheus' `up`, because a scrape queries no other member",
   }),
+  'auth-disabled': row('fault', 'cluster', authDisabled),
   'member-not-voting': row('warning', 'cluster', membersNotVoting, { status: inMemberTable }),
   'member-behind': row('warning', 'cluster', membersBehind),
   'memory-quota': row('warning', 'cluster', memoryQuota, { doctor: ownCheck }),

@@ -9,6 +9,7 @@ const checkOf: Record<ConditionKind, Finding['check']> = {
   'no-quorum': 'members',
   alarm: 'members',
   'member-down': 'ports',
+  'auth-disabled': 'auth',
   'member-not-voting': 'members',
   'member-behind': 'members',
   'memory-quota': 'memory',

@@ -21,9 +21,12 @@ export async function examineProduction(
   const isLocal = members.every(({ address }) => address === '' || isOnLoopback(address));
   // A cluster without a leader has already failed a check, and its rules cannot be read.
   if (!leaderOf(members) || (isLocal && !isStrict)) return [];
+  // The condition `auth-disabled` has already failed that check.
+  const isUnprotected = members.some(({ status }) => status?.unprotected);
+  const examined = clusterRules.filter(({ check }) => check !== 'auth' || !isUnprotected);
   const rules = await withConnection({ ...servers, endpoints }, (client) =>
     Promise.all(
-      clusterRules.map(({ check, examine }) =>
+      examined.map(({ check, examine }) =>
         examine(client, { timeoutMs }, isStrict).catch((error: unknown) => notChecked(check, error, isStrict)),
       ),
     ),

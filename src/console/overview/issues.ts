@@ -87,6 +87,7 @@ const places: Record<ConditionKind, Place | 'notice' | 'not listed'> = {
   'no-quorum': (_, known) => ({ ...inMembers(), text: quorumText(known) }),
   alarm: ({ reason }) => ({ ...inMembers(), ...alarmPages[reason ?? ''] }),
   'member-down': ofMember,
+  'auth-disabled': () => ({ area: 'members', href: '/access', action: 'View access' }),
   'member-not-voting': ofMember,
   'member-behind': ofMember,
   'memory-quota': inMembers,

@@ -114,6 +114,7 @@ async function statusOf(call: Access, hashed: SharedWork<StateHash> | undefined)
     keys,
     leases,
     exposedZnodes: machine.auth.enabled ? 0 : machine.znodes.records.restricted,
+    unprotected: call.isUnprotected,
     drill: machine.era.isDrill === true,
     watchers: replica.hub.size,
     memoryBytes: process.memoryUsage.rss(),

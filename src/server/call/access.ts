@@ -87,6 +87,10 @@ export abstract class Access implements Suspendable {
     return this.calls.keyring;
   }
 
+  get isUnprotected(): boolean {
+    return this.calls.isUnprotected;
+  }
+
   get prometheus(): Calls['prometheus'] {
     return this.calls.prometheus;
   }

@@ -50,6 +50,8 @@ export interface CallsOptions {
   readonly freshness?: Freshness;
   readonly prometheus?: MetricSource;
   readonly tls?: PortTls | undefined;
+  /** True if a new cluster with this member's settings would start with authentication enabled. */
+  readonly expectsAuth?: boolean | undefined;
 }
 
 /** State shared by all requests on one client port. */
@@ -84,6 +86,7 @@ export class Calls {
   readonly tokenExpiry: TokenExpiry;
   readonly deniedTokens = new DeniedTokens(() => this.replica.machine.auth);
   readonly tls: PortTls | undefined;
+  private readonly expectsAuth: boolean;
   readonly budgets: Budgets;
   readonly pollers: Pollers;
   readonly meters: Meters;
@@ -106,6 +109,7 @@ export class Calls {
     this.freshness = options.freshness ?? new Freshness(replica);
     this.prometheus = options.prometheus;
     this.tls = options.tls;
+    this.expectsAuth = options.expectsAuth ?? false;
     this.logouts = new Logouts(replica, () => this.checkPermissions());
     this.tokenExpiry = new TokenExpiry(replica);
     this.budgets = new Budgets(this.limits);
@@ -114,6 +118,11 @@ export class Calls {
     this.balancer = new ClientBalancer(replica, log);
     this.requests = replica.faults.boundary('requests', log);
     this.authorization = replica.faults.boundary('authorization', log);
+  }
+
+  /** True if the settings call for authentication, but it is disabled. A member that is behind cannot know that yet. */
+  get isUnprotected(): boolean {
+    return this.expectsAuth && !this.replica.isBehind && !this.replica.machine.auth.enabled;
   }
 
   /** Starts rechecking open requests when permissions change or tokens expire. */

@@ -81,7 +81,7 @@ export class LocalStatus {
 }
 
 /** Returns the part of this member's report from which conditions are found. */
-export function localHealth({ replica, tls }: Calls) {
+export function localHealth({ replica, tls, isUnprotected }: Calls) {
   const { appliedIndex, recovering } = replica.status();
   const expiry = tls?.credentials.expiresAt;
   return {
@@ -89,6 +89,7 @@ export function localHealth({ replica, tls }: Calls) {
     recovering,
     ...(replica.hasSteppedAside() && { steppedAside: true }),
     ...(replica.hasStalledDisk() && { diskStalled: true }),
+    ...(isUnprotected && { unprotected: true }),
     knownLevel: KNOWN_LEVEL,
     dataBytes: replica.space.usedBytes,
     ...(expiry && { certificateEndMs: expiry.member, caEndMs: expiry.ca }),

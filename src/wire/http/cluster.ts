@@ -28,6 +28,10 @@ export const MemberReport = z
       .optional()
       .describe("The member's disk is not completing writes, so it does not count toward the quorum."),
     lagging: z.boolean().optional().describe('The member hears from the leader, but does not keep up with it.'),
+    unprotected: z
+      .boolean()
+      .optional()
+      .describe('Authentication is disabled, although a new cluster with these settings would start with it.'),
     version: z.string(),
     knownLevel: count,
     startedAtMs: time,
