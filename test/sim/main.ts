@@ -2,6 +2,7 @@
  * Usage:
  *    npm run sim -- [--seed N] [--seeds N] [--from N] [--users | --no-users] [--with WORKLOAD,…] [--keep-going] [--verbose]
  *    npm run sim -- --fleet                     (see releases/main.ts)
+ *    npm run sim -- --client                    (see client/main.ts)
  *    npm run sim -- --recovery                  (see recovery/main.ts)
  *    npm run sim -- --mutants [--only name,…]   (see mutants/main.ts)
  */
@@ -16,6 +17,10 @@ if (process.argv.includes('--mutants')) {
 }
 if (process.argv.includes('--fleet')) {
   await import('./releases/main.js');
+  process.exit();
+}
+if (process.argv.includes('--client')) {
+  await import('./client/main.js');
   process.exit();
 }
 if (process.argv.includes('--recovery')) {

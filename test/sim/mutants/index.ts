@@ -2,6 +2,7 @@
 
 import { canaryAnalysisBugs } from './canary-analysis-bugs.js';
 import { canaryRuleBugs } from './canary-rule-bugs.js';
+import { clientBugs } from './client-bugs.js';
 import { consistencyBugs } from './consistency-bugs.js';
 import { consulBugs } from './consul-bugs.js';
 import { discoveryBugs } from './discovery-bugs.js';
@@ -43,4 +44,5 @@ export const mutants: readonly Mutant[] = [
   ...permissionBugs,
   ...quotaBugs,
   ...webhookBugs,
+  ...clientBugs,
 ];

@@ -25,7 +25,9 @@ export interface Mutant {
   readonly users?: true;
   /** Run the fleet simulator instead of the cluster's. */
   readonly fleet?: true;
-  /** Before its seeds, run the fleet simulator's stored scenarios whose title contains this text. */
+  /** Run the client's simulator instead of the cluster's. */
+  readonly client?: true;
+  /** Run the fleet's or the client's stored scenarios whose title contains this text. */
   readonly stored?: string;
   /** One of these checkers must detect the mutant. If undefined, any checker may. */
   readonly expect?: readonly string[];

@@ -24,8 +24,8 @@ const thrown = /\b(?:Type|Reference|Syntax|Range)Error\b|ERR_MODULE_NOT_FOUND/;
 /** The simulator's flags. */
 export type Mode = readonly string[];
 
-export function modeOf({ fleet, stored, users, with: workloads }: Mutant): Mode {
-  if (fleet) return stored === undefined ? ['--fleet'] : ['--fleet', `--stored=${stored}`];
+export function modeOf({ fleet, client, stored, users, with: workloads }: Mutant): Mode {
+  if (fleet || client) return [fleet ? '--fleet' : '--client', ...(stored === undefined ? [] : [`--stored=${stored}`])];
   return [users ? '--users' : '--no-users', ...(workloads ? [`--with=${workloads.join()}`] : [])];
 }
 
