@@ -39,13 +39,17 @@ export class SendPacer {
     this.pingIfDue();
   }
 
-  /** The time includes any pause between the batch's messages, so the limit only grows for a sender that uses it. */
+  /**
+   * The time includes any pause between the batch's messages, so the limit only grows for a sender that uses it. It grows
+   * by at most the batch, as in TCP's slow start, because a thin link may let one burst pass at full speed.
+   */
   onPingAck(): void {
     const batch = this.pinged.shift();
     if (!batch) return;
     this.inFlight -= batch.bytes;
     const tookMs = Math.max(1, performance.now() - batch.startedAt);
-    this.limit = Math.min(maxBytes, Math.max(minBytes, (2 * batch.bytes * targetMs) / tookMs));
+    const measured = (2 * batch.bytes * targetMs) / tookMs;
+    this.limit = Math.max(minBytes, Math.min(maxBytes, measured, this.limit + batch.bytes));
     this.pingIfDue();
   }
 

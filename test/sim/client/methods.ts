@@ -4,6 +4,7 @@ import { limits } from '../../../src/base/limits.js';
 import type { Method as Handler, ServerCall, StreamCall } from '../../../src/net/grpc/call.js';
 import { otherMethods } from '../../../src/net/grpc/connection.js';
 import { waitUntil } from '../../../src/server/call/deadline.js';
+import { Consistency } from '../../../src/wire/proto/gen/quorate/v1/Consistency.js';
 import {
   authService,
   bulkService,
@@ -11,7 +12,6 @@ import {
   configService,
   registryService,
 } from '../../../src/wire/proto/gen/quorate.js';
-import { Consistency } from '../../../src/wire/proto/gen/quorate/v1/Consistency.js';
 import type { Method } from '../../../src/wire/proto/schema.js';
 import type { Member } from './member.js';
 import { failure, ok } from './rpc.js';

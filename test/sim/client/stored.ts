@@ -51,7 +51,6 @@ export const stored: readonly Stored[] = [
   {
     title: 'a large view loads beside small reads on a thin link that allows bursts',
     scenario: scenario({ link: { ...thin, rttMs: 2, burstBytes: 128 * 1024 }, work: [reads, largeView] }),
-    fails: 'calls',
   },
   {
     title: 'a large view loads beside small reads on a thin link to a proxy',
@@ -62,7 +61,10 @@ export const stored: readonly Stored[] = [
     title: 'a large view loads beside a lease at 256 kbit/s',
     scenario: scenario({
       link: { ...thin, bytesPerSecond: 32_768 },
-      work: [{ ...longLease, ttlMs: 10_000 }, { ...largeView, count: 30 }],
+      work: [
+        { ...longLease, ttlMs: 10_000 },
+        { ...largeView, count: 30 },
+      ],
     }),
   },
   {

@@ -45,7 +45,7 @@ export const clientBugs: readonly Mutant[] = [
     ],
     seeds: 4,
     client: true,
-    stored: "a NAT forgets",
+    stored: 'a NAT forgets',
     expect: ['calls', 'freshness', 'leases'],
   },
   {
@@ -109,7 +109,7 @@ export const clientBugs: readonly Mutant[] = [
     ],
     seeds: 4,
     client: true,
-    stored: "an older list",
+    stored: 'an older list',
     expect: ['views'],
   },
   {
@@ -157,7 +157,7 @@ export const clientBugs: readonly Mutant[] = [
     ],
     seeds: 4,
     client: true,
-    stored: "takes over a learned address",
+    stored: 'takes over a learned address',
     expect: ['isolation'],
   },
   {
@@ -190,7 +190,7 @@ export const clientBugs: readonly Mutant[] = [
     ],
     seeds: 4,
     client: true,
-    stored: "dies during bulk writes",
+    stored: 'dies during bulk writes',
     expect: ['outcomes'],
   },
   {
@@ -206,7 +206,7 @@ export const clientBugs: readonly Mutant[] = [
     ],
     seeds: 4,
     client: true,
-    stored: "at 256 kbit/s",
+    stored: 'at 256 kbit/s',
     expect: ['calm'],
   },
   {
@@ -222,7 +222,7 @@ export const clientBugs: readonly Mutant[] = [
     ],
     seeds: 4,
     client: true,
-    stored: "at 1.2 Mbit/s",
+    stored: 'at 1.2 Mbit/s',
     expect: ['calls', 'calm'],
   },
   {
@@ -232,7 +232,7 @@ export const clientBugs: readonly Mutant[] = [
     edits: [{ file: 'src/client/connection/dial-guard.ts', find: '    this.controller.abort();\n', replace: '' }],
     seeds: 4,
     client: true,
-    stored: "addresses drop packets",
+    stored: 'addresses drop packets',
     expect: ['closing'],
   },
 ];
