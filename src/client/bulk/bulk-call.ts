@@ -263,7 +263,8 @@ export class BulkCall {
     const now = performance.now();
     const { hedgeAfterMs } = this.connection.ring.tuning;
     // A response may be queued behind a large one, but another member must be tried while there is time.
-    const mayWait = this.endpoint.isReceiving(hedgeAfterMs) && now - this.progressAt < this.timeoutMs - hedgeAfterMs;
+    const mayBeQueued = this.endpoint.mayHaveQueued(this.askedAt, hedgeAfterMs);
+    const mayWait = mayBeQueued && now - this.progressAt < this.timeoutMs - hedgeAfterMs;
     if (now - this.progressAt > this.timeoutMs)
       this.end(
         this.bestError ??

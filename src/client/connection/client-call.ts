@@ -136,7 +136,9 @@ export class ClientCall<Res extends RpcResponse, Result> implements WaitingCall 
       return;
     }
     const { hedgeAfterMs } = this.ring.tuning;
-    const isReceiving = newest.endpoint.isReceiving(hedgeAfterMs);
+    const isReceiving = newest.call?.isArriving
+      ? newest.endpoint.isReceiving(hedgeAfterMs)
+      : newest.endpoint.mayHaveQueued(this.hedgeAt - hedgeAfterMs, hedgeAfterMs);
     if (now < this.hedgeAt || now >= this.deadline) return;
     if (!isReceiving) this.ring.leave(newest.endpoint, 'timed out waiting for a response');
     // The response may be queued behind another. The member is healthy, but a copy must be sent while there is time.
@@ -222,6 +224,7 @@ export class ClientCall<Res extends RpcResponse, Result> implements WaitingCall 
   private onResponse(attempt: Attempt, response: Res): void {
     this.remove(attempt);
     this.end();
+    attempt.endpoint.noteResponse(attempt.startedAt);
     this.ring.hear(response, attempt.endpoint);
     try {
       this.resolve(this.procedure.convert(response));

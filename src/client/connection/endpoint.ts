@@ -15,6 +15,8 @@ export class Endpoint {
   cluster: string | undefined;
   /** True while a learned address is known to lead to another cluster. Failover then skips it. */
   isForeign = false;
+  /** When the newest call that has had its response was sent, by performance.now(). */
+  private answeredCallAt = 0;
   private opened: Transport | undefined;
   /** The transport that replace() has left, whose calls may still finish. */
   private previous: Transport | undefined;
@@ -39,6 +41,20 @@ export class Endpoint {
   isReceiving(ms: number): boolean {
     const receivingAt = this.opened?.receivingAt ?? 0;
     return receivingAt > 0 && performance.now() - receivingAt < ms;
+  }
+
+  noteResponse(sentAt: number): void {
+    this.answeredCallAt = Math.max(this.answeredCallAt, sentAt);
+  }
+
+  /**
+   * True if the response to a request may be queued behind a large one. It is not if a call that was sent clearly later has
+   * had its response. The member then withholds this one, for example because it is cut off and serves only stale reads.
+   * @param sentAt by performance.now()
+   * @param timeoutMs the time after which the response is overdue
+   */
+  mayHaveQueued(sentAt: number, timeoutMs: number): boolean {
+    return this.isReceiving(timeoutMs) && this.answeredCallAt < sentAt + timeoutMs / 2;
   }
 
   /** Sends new calls through another transport. */

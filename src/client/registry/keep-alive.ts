@@ -155,7 +155,7 @@ export class KeepAlives implements Closable, Movable {
    */
   private hasLeftOverdue(lease: KeptLease, now: number): boolean {
     const timeoutMs = this.responseTimeoutMs(lease);
-    const isReceiving = this.endpoint.isReceiving(timeoutMs);
+    const isReceiving = this.endpoint.mayHaveQueued(lease.sentAt, timeoutMs);
     if (now - lease.sentAt < timeoutMs) return false;
     if (!isReceiving) {
       this.failOver(new QuorateError('UNREACHABLE', 'the member does not respond to keep-alives'));

@@ -37,12 +37,10 @@ export const stored: readonly Stored[] = [
   {
     title: 'a program polls a large document beside writes, and its member is cut off',
     scenario: scenario({ work: [writes, polls], faults: [fault('cutOff', 3_000)] }),
-    fails: 'calls',
   },
   {
     title: 'a program polls a large document beside bulk writes, and its member is cut off',
     scenario: scenario({ work: [bulk, polls], faults: [fault('cutOff', 3_000)] }),
-    fails: 'calls',
   },
   {
     title: 'a large view loads beside small reads at 1.2 Mbit/s',
