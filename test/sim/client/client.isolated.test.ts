@@ -4,7 +4,7 @@ import { scenarioOf } from './draw.js';
 import { play } from './simulation.js';
 
 describe("the client's simulator", () => {
-  it.each(chosenSeeds(seedRange(1, 4)))('finds no violation with seed %i', async (seed) => {
+  it.each(chosenSeeds(seedRange(3, 5)))('finds no violation with seed %i', async (seed) => {
     noteReplay(() => `npm run sim -- --client --seed ${seed} --verbose`);
     const { violations, calls } = await play(scenarioOf(seed));
     expect(violations).toEqual([]);

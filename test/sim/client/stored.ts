@@ -127,4 +127,28 @@ export const stored: readonly Stored[] = [
     title: 'a member dies during bulk writes',
     scenario: scenario({ work: [bulk], faults: [fault('kill', 3_000, 'writer')] }),
   },
+  {
+    title: 'a watch fails over to an address that drops packets, just as a call returns from there',
+    scenario: scenario({
+      seed: 227,
+      way: { kind: 'proxy', advertised: 'foreign', checkMs: 2_270 },
+      work: [
+        { ...writes, at: 24_580, everyMs: 312 },
+        { ...view, everyMs: 1_437 },
+      ],
+      faults: [fault('vanish', 23_609, 1)],
+      durationMs: 45_000,
+    }),
+    fails: 'freshness',
+  },
+  {
+    title: 'a call leaves a member that a name led to, and goes to the same member at its own address',
+    scenario: scenario({
+      seed: 427,
+      way: { kind: 'name', advertised: 'reachable' },
+      work: [reads],
+      faults: [{ ...fault('trail', 1_900), lagMs: 8_000 }],
+    }),
+    fails: 'calls',
+  },
 ];
