@@ -49,8 +49,8 @@ export function connect(
   const misnamed = addressOptions.find((name) => Object(options)[name] !== undefined);
   if (misnamed && options.endpoints === undefined)
     warnAboutUsage(
-      connection.ring.log,
-      `connect() ignores "${misnamed}", and connects to ${connection.ring.origin.endpoints?.join(', ')}; use { endpoints }`,
+      connection.log,
+      `connect() ignores "${misnamed}", and connects to ${connection.endpoints.origin.endpoints?.join(', ')}; use { endpoints }`,
     );
   return new QuorateClient(connection);
 }

@@ -76,7 +76,7 @@ export class QuorateClient {
 
   private async shutDown(signal: AbortSignal | undefined): Promise<void> {
     // Await only if necessary, so that close() completes synchronously when there are no registrations or views.
-    const registrations = this.registry.closeRegistrations({ timeoutMs: this.connection.ring.tuning.closeMs, signal });
+    const registrations = this.registry.closeRegistrations({ timeoutMs: this.connection.tuning.closeMs, signal });
     if (registrations !== undefined) await registrations;
     const finalRequests = this.connection.close();
     if (finalRequests !== undefined) await finalRequests;

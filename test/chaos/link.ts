@@ -47,6 +47,11 @@ export class Link {
     return this.port;
   }
 
+  /** Refuses new connections, and keeps the open ones. */
+  stopListening(): void {
+    this.server?.close();
+  }
+
   /** Refuses connections from now on, like a host whose process has died. */
   close(): void {
     this.server?.close();

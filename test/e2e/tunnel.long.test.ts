@@ -7,9 +7,9 @@ import path from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { eraHeader, eraOf, lineageHeader, lineageOf } from '../../src/base/lineage.js';
 import { connectWith, type QuorateClient } from '../../src/client/client.js';
-import { identify } from '../../src/client/connection/identify.js';
 import { defaultTuning } from '../../src/client/options.js';
 import { lightTransport } from '../../src/terminal/connect/light-transport.js';
+import { authService } from '../../src/wire/proto/gen/quorate.js';
 import { Link } from '../chaos/link.js';
 import { runCli } from '../cli/run-cli.js';
 import { consulRequest } from '../support/agent.js';
@@ -229,7 +229,9 @@ describe.runIf(process.platform === 'linux')('through a tunnel', () => {
     const transport = lightTransport(endpoint, undefined, defaultTuning);
     onTestFinished(() => transport.close());
     const header = await new Promise((resolve) =>
-      identify(transport, { deadline: Date.now() + 60_000 }, (failure, found) => resolve(failure ?? found)),
+      transport.unary(authService.logout, Buffer.alloc(0), {}, Date.now() + 60_000, (failure, response) =>
+        resolve(failure ?? response?.header),
+      ),
     );
     expect(header).toMatchObject({ clusterId, timelineId });
     const { headers } = await fetch(`http://${endpoint}/v1/status/leader`);

@@ -1,6 +1,6 @@
 /** Runs the RPCs of single sign-on, as the CLI and the console do. */
 
-import type { RpcResponse } from '../../src/client/connection/ring.js';
+import type { RpcResponse } from '../../src/client/connection/client-call.js';
 import { openConnection } from '../../src/terminal/connect/connect.js';
 import { authService, type StartSsoRequestIn } from '../../src/wire/proto/gen/quorate.js';
 import type { Method } from '../../src/wire/proto/schema.js';

@@ -32,7 +32,7 @@ export async function anonymousReport(
   const started = (await client.cluster.members()).members.filter(({ clientAddress }) => clientAddress !== '');
   const responses = await withLearned(
     settings,
-    { cluster: connection.ring.cluster, addresses: started.map(({ clientAddress }) => clientAddress) },
+    { cluster: connection.endpoints.cluster, addresses: started.map(({ clientAddress }) => clientAddress) },
     ({ auth }) =>
       Promise.all(
         started.map(({ name, clientAddress }) =>

@@ -96,7 +96,7 @@ export function withObserver<T>(
 ): Promise<T> {
   const started = members.filter(({ name }) => name !== '');
   const addresses = started.map(({ clientAddress }) => clientAddress);
-  return withLearned(servers, { cluster, addresses }, (client, { ring }) =>
-    work(new Observer(client.cluster, started, (address, status) => isForeign(ring, address, status))),
+  return withLearned(servers, { cluster, addresses }, (client, { endpoints }) =>
+    work(new Observer(client.cluster, started, (address, status) => isForeign(endpoints, address, status))),
   );
 }

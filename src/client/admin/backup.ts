@@ -14,15 +14,15 @@ export async function* streamBackup(
   stale: boolean,
   signal: AbortSignal | undefined,
 ): AsyncGenerator<Uint8Array, string, undefined> {
-  const { ring } = connection;
+  const { endpoints, selector } = connection;
   const failures = new Map<Endpoint, QuorateError>();
-  const next = () => ring.inTurn.find((each) => !failures.has(each) && (!stale || ring.isConfigured(each)));
+  const next = () => selector.next((each) => failures.has(each) || (stale && !endpoints.isConfigured(each)));
   for (let endpoint = next(); endpoint; endpoint = next()) {
-    const confirmWithinMs = stale ? 0 : Math.ceil(Math.min(connection.timeoutMs / ring.size, maxUint32));
+    const confirmWithinMs = stale ? 0 : Math.ceil(Math.min(connection.timeoutMs / endpoints.size, maxUint32));
     const outcome = yield* streamFrom(connection, endpoint, confirmWithinMs, signal);
     if (typeof outcome === 'string') return outcome;
     failures.set(endpoint, outcome);
-    if (outcome.reason === 'UNREACHABLE') ring.leave(endpoint, outcome.message);
+    if (outcome.reason === 'UNREACHABLE') endpoint.onFailure(outcome);
     else if (!stale && !next()) await connection.learnMembers(endpoint, signal);
   }
   throw summaryOf(failures);
@@ -31,13 +31,13 @@ export async function* streamBackup(
 /** Returns the hash, or an error after which another member can be tried. Throws any other error. */
 async function* streamFrom(
   connection: Connection,
-  { address, transport }: Endpoint,
+  { address, main }: Endpoint,
   confirmWithinMs: number,
   signal: AbortSignal | undefined,
 ): AsyncGenerator<Uint8Array, string | QuorateError, undefined> {
   if (connection.closed) throw cancelled('the client is closed');
   const { metadata } = connection.identity;
-  const stream = transport.serverStream(clusterService.snapshot, { confirmWithinMs }, metadata, true);
+  const stream = main.serverStream(clusterService.snapshot, { confirmWithinMs }, metadata, true);
   const stop = { close: () => stream.cancel() };
   const waiting = connection.stalls.expectResponse();
   let hasBegun = false;

@@ -15,8 +15,8 @@ import {
   type UpgradeResponse,
 } from '../../wire/proto/gen/quorate.js';
 import { flag } from '../checks.js';
+import type { RpcResponse } from '../connection/client-call.js';
 import type { Connection } from '../connection/connection.js';
-import type { RpcResponse } from '../connection/ring.js';
 import { cancelled } from '../errors.js';
 import type { CallOptions } from '../options.js';
 import { streamBackup } from './backup.js';

@@ -139,7 +139,7 @@ export class WebhooksClient {
   async test(name: string, options?: CallOptions): Promise<WebhookTest> {
     const { connection } = this;
     // A hedged request would send the message again from another member.
-    const hedgeAfterMs = limits.webhookTimeoutMs + connection.ring.tuning.hedgeAfterMs;
+    const hedgeAfterMs = limits.webhookTimeoutMs + connection.tuning.hedgeAfterMs;
     const timeoutMs = options?.timeoutMs ?? limits.webhookTimeoutMs + connection.timeoutMs;
     return connection.unary({ ...procedures.test, hedgeAfterMs }, { name }, { ...options, timeoutMs });
   }

@@ -294,7 +294,7 @@ export class AuthClient {
   async createToken(name: string, options?: NewTokenOptions): Promise<TokenInfo & { readonly secret: string }> {
     const secret = newTokenSecret();
     const { user, grants = [], ttlMs, secrets } = options ?? {};
-    warnAboutZeros(this.connection.ring.log, ["a token's ttlMs", ttlMs, '90 days']);
+    warnAboutZeros(this.connection.log, ["a token's ttlMs", ttlMs, '90 days']);
     const addToken = { user, name, sha256: tokenHash(secret), grants: list(grants, 'grants'), ttlMs, secrets };
     return withHidden({ ...created(await this.change({ addToken }, options)), secret }, 'secret');
   }
@@ -306,7 +306,7 @@ export class AuthClient {
    */
   async createRule(name: string, rule: WorkloadRule, options?: NewRuleOptions): Promise<TokenInfo> {
     const { user, grants = [], ttlMs, secrets, replace } = options ?? {};
-    warnAboutZeros(this.connection.ring.log, ["a rule's ttlMs", ttlMs, 'no expiry']);
+    warnAboutZeros(this.connection.log, ["a rule's ttlMs", ttlMs, 'no expiry']);
     const addToken = { user, name, rule, grants: list(grants, 'grants'), ttlMs, secrets, replace };
     return created(await this.change({ addToken }, options));
   }
@@ -318,7 +318,7 @@ export class AuthClient {
   async exchangeJwt(options?: ExchangeOptions): Promise<TokenInfo & { readonly secret: string }> {
     const secret = secretText(options?.secret ?? newTokenSecret(), 'secret');
     if (!isTokenSecret(secret)) throw new QuorateError('INVALID_FIELD', 'secret must come from an earlier exchange');
-    warnAboutZeros(this.connection.ring.log, ["an exchanged token's ttlMs", options?.ttlMs, 'one hour']);
+    warnAboutZeros(this.connection.log, ["an exchanged token's ttlMs", options?.ttlMs, 'one hour']);
     const request = { sha256: tokenHash(secret), ttlMs: options?.ttlMs };
     const token = await this.connection.unary(procedures.exchangeJwt, request, options);
     return withHidden({ ...created(token), secret }, 'secret');

@@ -175,7 +175,7 @@ export class IssuersClient {
     const { connection } = this;
     // Discovery and the key set are two requests.
     const issuerMs = 2 * limits.issuerTimeoutMs;
-    const hedgeAfterMs = issuerMs + connection.ring.tuning.hedgeAfterMs;
+    const hedgeAfterMs = issuerMs + connection.tuning.hedgeAfterMs;
     const timeoutMs = options?.timeoutMs ?? issuerMs + connection.timeoutMs;
     return connection.unary({ ...procedures.test, hedgeAfterMs }, request, { ...options, timeoutMs });
   }

@@ -170,11 +170,11 @@ export class ConfigBinding<Value> {
     private onEmpty?: () => Promise<void>,
   ) {
     const { file, signal } = options;
-    this.log = connection.ring.log;
+    this.log = connection.log;
     if (secrets) secrets.onChange = () => this.scheduleValidation();
     const onFailure = (message: string) => warnAboutCache(this.log, { of: scopeName(scope) }, message);
     this.file = file == null ? undefined : localFile(text(file, 'file'), scope, onFailure);
-    this.fileAfterMs = milliseconds(options.fileAfterMs ?? connection.ring.tuning.startMs, 'fileAfterMs');
+    this.fileAfterMs = milliseconds(options.fileAfterMs ?? connection.tuning.startMs, 'fileAfterMs');
     if (signal?.aborted) {
       this.closed = true;
       return;
@@ -294,10 +294,10 @@ export class ConfigBinding<Value> {
 
   private async start(): Promise<void> {
     const stored = await this.file?.load();
-    const { ring, startup } = this.connection;
+    const { endpoints, startup } = this.connection;
     this.label = stored?.label;
     this.lost.era = this.label?.timeline;
-    if (stored && !mismatchOf(this.label ?? {}, ring.origin)) this.source.inherit?.(stored.holds);
+    if (stored && !mismatchOf(this.label ?? {}, endpoints.origin)) this.source.inherit?.(stored.holds);
     this.stable = stored && lastGoodOf(stored);
     if (this.stable) await this.prepareFallback(this.stable);
     if (this.closed) return;
@@ -340,7 +340,7 @@ export class ConfigBinding<Value> {
   private checkFile(): void {
     // The store's first event has settled the question.
     if (this.latestRevision > 0) return;
-    const mismatch = this.label && mismatchOf(this.label, this.connection.ring.origin);
+    const mismatch = this.label && mismatchOf(this.label, this.connection.endpoints.origin);
     if (!mismatch) return;
     this.label = this.fallback = this.stable = undefined;
     this.known = new Map();
@@ -385,7 +385,7 @@ export class ConfigBinding<Value> {
 
   private keepLost(snapshot: readonly ConfigDocument[]): void {
     const { stable, file, connection } = this;
-    const loss = this.lost.check(stable, snapshot, connection.ring.origin.timeline);
+    const loss = this.lost.check(stable, snapshot, connection.endpoints.origin.timeline);
     if (!loss || !stable) return;
     const copy = file?.keepLost(stable, loss.revision);
     if (file) connection.finishBeforeClose(file.settled());
@@ -491,7 +491,7 @@ export class ConfigBinding<Value> {
     this.stable = stableOf(applied, this.known, this.stable);
     if (!this.file) return;
     const holds = this.source.holds ?? [];
-    const label = { ...this.connection.ring.origin, asOfMs: Date.now() };
+    const label = { ...this.connection.endpoints.origin, asOfMs: Date.now() };
     this.file.save({ documents: this.stable ?? new Map(), holds, stable: this.stable ?? null, label });
     this.connection.finishBeforeClose(this.file.settled());
   }

@@ -3,8 +3,8 @@
  * if the stream breaks.
  */
 
-import { setLongTimeout, type Timer } from '../../base/async/timers.js';
 import { QuorateError } from '../../base/errors.js';
+import type { SentMetadata } from '../../net/grpc/call-headers.js';
 import { bulkActions } from '../../wire/proto/bulk-fields.js';
 import {
   type BulkRefusal,
@@ -14,12 +14,13 @@ import {
 } from '../../wire/proto/gen/quorate.js';
 import type { Message } from '../../wire/proto/schema.js';
 import { anonymousMetadata } from '../auth/identity.js';
-import { StreamLogin } from '../auth/stream-login.js';
-import type { Backoff } from '../connection/backoff.js';
 import type { Connection } from '../connection/connection.js';
-import type { Endpoint } from '../connection/endpoint.js';
+import { timedOut } from '../connection/endpoint.js';
+import { type Expectation, ResilientStream, type Retry, type StreamOwner } from '../connection/resilient-stream.js';
+import type { Subchannel } from '../connection/subchannel.js';
 import type { DuplexStream } from '../connection/transport.js';
-import { type Failure, failureOf, identityChangedInDoubt, inDoubt, isDenied } from '../errors.js';
+import type { WaitingCall } from '../connection/waiting.js';
+import { type Failure, identityChangedInDoubt, inDoubt } from '../errors.js';
 import { Packets } from './packets.js';
 
 /** The maximum number of packets in flight. Members retain the results of slightly more than this. */
@@ -42,7 +43,8 @@ export interface BulkListener {
   onFailure(error: QuorateError): void;
 }
 
-export class BulkCall {
+export class BulkCall implements StreamOwner<BulkWriteResponse, Stream>, WaitingCall {
+  readonly what = 'bulk writes';
   private readonly packets = new Packets();
   private id: string;
   /**
@@ -50,14 +52,8 @@ export class BulkCall {
    */
   private offset = 0;
   private acknowledged = 0;
-  private endpoint: Endpoint;
-  private stream: Stream | undefined;
-  private readonly backoff: Backoff;
-  private readonly login: StreamLogin;
-  private reopening: Timer | undefined;
-  private watchdog: NodeJS.Timeout | undefined;
-  /** The number of stream failures since the last response. */
-  private failures = 0;
+  private readonly resilient: ResilientStream<BulkWriteResponse, Stream>;
+  private wasAnonymous = true;
   /**
    * `progressAt` is the time of the last response, or when waiting began. `askedAt` is when waiting for the current
    * member began. Both use performance.now().
@@ -81,13 +77,11 @@ export class BulkCall {
     private readonly listener: BulkListener,
   ) {
     this.id = connection.nextRequestId();
-    this.endpoint = connection.ring.preferred;
-    this.backoff = connection.ring.backoff();
-    this.login = new StreamLogin(connection);
+    this.resilient = new ResilientStream(connection, this);
   }
 
   /** True if so little is in flight that a partly filled packet should be sent right away. */
-  get isIdle(): boolean {
+  get isQuiet(): boolean {
     return !this.packets.hasUnsent && this.packets.inFlight < 2;
   }
 
@@ -95,21 +89,22 @@ export class BulkCall {
   add(first: number, count: number, operations: Buffer): void {
     if (this.packets.isEmpty) {
       this.progressAt = performance.now();
-      this.watch();
+      this.connection.waiting.add(this);
     }
     this.packets.add({ first, count, operations, sends: 0 });
   }
 
   /** Sends queued packets, up to the in-flight limit. */
   send(): void {
-    const { packets } = this;
-    if (this.over || this.reopening !== undefined || !packets.hasUnsent) return;
-    const stream = this.stream ?? this.open();
+    const { packets, resilient } = this;
+    if (this.over || !packets.hasUnsent) return;
+    resilient.open();
+    const { stream } = resilient;
     if (!stream || !this.isAdmitted) return;
+    if (packets.inFlight === 0) this.askedAt = performance.now();
     while (packets.inFlight < maxInFlight) {
-      if (packets.inFlight === 0) this.askedAt = performance.now();
       const packet = packets.next();
-      if (packet === undefined) return;
+      if (packet === undefined) break;
       const head = BulkWriteRequest.encode({
         stream: this.id,
         first: packet.first - this.offset,
@@ -118,6 +113,7 @@ export class BulkCall {
       });
       stream.write(Buffer.concat([head, packet.operations]));
     }
+    resilient.expect();
   }
 
   /** Returns the key or document name of an unacknowledged operation. */
@@ -132,152 +128,89 @@ export class BulkCall {
 
   close(): void {
     this.over = true;
-    this.login.reset();
-    this.reopening?.cancel();
-    clearInterval(this.watchdog);
+    this.connection.waiting.delete(this);
     this.packets.clear();
-    this.drop();
+    this.resilient.close();
   }
 
-  private get isInDoubt(): boolean {
-    return this.packets.all.some(({ sends }) => sends > 0);
+  open(subchannel: Subchannel, metadata: SentMetadata): Stream | undefined {
+    if (this.wasAnonymous !== (metadata === anonymousMetadata) && this.isInDoubt) this.abort(identityChangedInDoubt());
+    this.wasAnonymous = metadata === anonymousMetadata;
+    this.askedAt = performance.now();
+    return this.over ? undefined : subchannel.duplexStream(method, metadata);
   }
 
-  private open(): Stream | undefined {
-    const wasAnonymous = this.login.sentMetadata === anonymousMetadata;
-    const metadata = this.login.metadata((failure) => (failure ? this.onBroken(failure) : this.send()));
-    if (!metadata) return undefined;
-    if (wasAnonymous !== (metadata === anonymousMetadata) && this.isInDoubt) {
-      this.end(identityChangedInDoubt());
-      return undefined;
-    }
-    const stream: Stream = this.endpoint.transport.duplexStream(method, metadata);
-    this.stream = stream;
-    // Keep the listeners after the stream is dropped, because a canceled stream still emits an error.
-    stream.on('data', (response: BulkWriteResponse) => {
-      if (this.stream === stream) this.onResponse(response);
-    });
-    stream.on('error', (error) => {
-      if (this.stream === stream) this.onBroken(failureOf(error, this.endpoint.address));
-    });
-    stream.on('end', () => {
-      if (this.stream === stream) this.onEnded();
-    });
-    if (!this.isAdmitted) {
-      this.askedAt = performance.now();
-      stream.end();
-    }
-    return stream;
+  onOpened(stream: Stream): void {
+    if (this.isAdmitted) this.send();
+    else stream.end();
   }
 
-  private onEnded(): void {
-    if (this.isAdmitted) {
-      this.failOver(new QuorateError('UNREACHABLE', 'the member closed the stream'), false);
-      return;
-    }
+  onEnd(): boolean {
+    const wasProbe = !this.isAdmitted;
     this.isAdmitted = true;
-    this.drop();
-    this.send();
+    return wasProbe;
   }
 
-  private drop(): void {
-    const { stream } = this;
-    this.stream = undefined;
+  onLost(): void {
     this.packets.sendAgain();
-    stream?.cancel();
   }
 
-  private onResponse(response: BulkWriteResponse): void {
-    this.failures = 0;
+  isIdle(): boolean {
+    return this.packets.isEmpty;
+  }
+
+  expectation(): Expectation | undefined {
+    const timeoutMs = this.connection.tuning.hedgeAfterMs;
+    const lastChanceAt = this.progressAt + this.timeoutMs - timeoutMs;
+    return this.packets.isEmpty ? undefined : { since: this.askedAt, timeoutMs, lastChanceAt };
+  }
+
+  onResponse(response: BulkWriteResponse): void {
+    this.resilient.onProgress();
     this.bestError = undefined;
-    this.backoff.reset();
     this.progressAt = this.askedAt = performance.now();
-    this.login.reset();
-    this.connection.ring.hear(response, this.endpoint);
     for (const rejection of response.refusals) {
       this.listener.onRejection(rejection.number + this.offset, rejection);
       if (this.over) return;
     }
     this.acknowledged = response.upTo + this.offset;
     this.packets.settle(this.acknowledged);
-    if (this.packets.isEmpty) this.unwatch();
+    if (this.packets.isEmpty) this.connection.waiting.delete(this);
     this.listener.onAcknowledged(this.acknowledged, response.header?.revision ?? 0);
   }
 
-  private onBroken(failure: Failure): void {
-    const { error, retry, retryAfterMs } = failure;
-    if (failure.isUnsent) {
-      this.packets.unsend();
+  /** Packets that expired with their stream can be resent under a new ID, unless one was sent earlier as well. */
+  onFailure({ error, isUnsent }: Failure, suggested: Retry): Retry {
+    const { packets } = this;
+    if (isUnsent) {
+      packets.unsend();
       this.isAdmitted = false;
     }
-    if (isDenied(failure) && this.login.renew(error)) this.failOver(error, !this.login.shouldFailOver);
-    else if (error.reason === 'STREAM_EXPIRED') this.onExpired(error);
-    else if (error.reason === 'STREAM_GAP') this.failOver(error, true);
-    else if (error.reason === 'CONNECTION_REJECTED') this.end(error);
-    else if (retry === 'never' && error.reason !== 'CANCELLED' && error.reason !== 'DEADLINE_EXCEEDED') this.end(error);
-    else this.failOver(error, retry === 'later', retryAfterMs);
-  }
-
-  /**
-   * Handles STREAM_EXPIRED. Packets that were sent only once were not applied and can be resent under a new stream ID.
-   * If any packet was sent earlier as well, its outcome is unknown.
-   */
-  private onExpired(error: QuorateError): void {
-    if (this.packets.all.some(({ sends }) => sends > 1)) {
-      this.end(new QuorateError('OUTCOME_UNKNOWN', error.message));
-      return;
+    if (error.reason === 'STREAM_EXPIRED') {
+      if (packets.all.some(({ sends }) => sends > 1)) this.abort(new QuorateError('OUTCOME_UNKNOWN', error.message));
+      this.id = this.connection.nextRequestId();
+      this.offset = this.acknowledged;
+      return 'now';
     }
-    this.id = this.connection.nextRequestId();
-    this.offset = this.acknowledged;
-    this.drop();
-    this.send();
-  }
-
-  private failOver(error: QuorateError, later: boolean, retryAfterMs?: number): void {
     this.bestError = error;
-    this.drop();
-    const { ring } = this.connection;
-    ring.log.debug({ from: this.endpoint.address, why: error.message }, 'retrying the bulk write stream');
-    if (!later) this.endpoint = ring.failOver(this.endpoint, error.message);
-    this.failures++;
-    if (this.packets.isEmpty) return;
-    const delay = this.failures < ring.size && !later ? 0 : this.backoff.next(retryAfterMs);
-    // This timer keeps the process alive, because a caller is waiting and no stream is open.
-    this.reopening = setLongTimeout(() => {
-      this.reopening = undefined;
-      this.send();
-    }, delay);
+    if (error.reason === 'STREAM_GAP') return 'later';
+    if (suggested === 'rejected' || error.reason === 'CONNECTION_REJECTED') this.abort(error);
+    return suggested;
   }
 
-  /** Starts the watchdog. Its timer is unref'd because the stream keeps the process alive. */
-  private watch(): void {
-    this.watchdog ??= setInterval(() => this.onWatchdog(), this.connection.ring.tuning.sweepMs).unref();
-  }
-
-  private unwatch(): void {
-    clearInterval(this.watchdog);
-    this.watchdog = undefined;
-  }
-
-  private onWatchdog(): void {
-    const now = performance.now();
-    const { hedgeAfterMs } = this.connection.ring.tuning;
-    // A response may be queued behind a large one, but another member must be tried while there is time.
-    const mayBeQueued = this.endpoint.mayHaveQueued(this.askedAt, hedgeAfterMs);
-    const mayWait = mayBeQueued && now - this.progressAt < this.timeoutMs - hedgeAfterMs;
+  sweep(now: number): void {
     if (now - this.progressAt > this.timeoutMs)
-      this.end(
-        this.bestError ??
-          new QuorateError('DEADLINE_EXCEEDED', `no response to bulk writes within ${Math.round(this.timeoutMs)} ms`),
-      );
-    else if (this.stream !== undefined && now - this.askedAt > hedgeAfterMs && !mayWait)
-      this.failOver(new QuorateError('DEADLINE_EXCEEDED', 'timed out waiting for a response'), false);
+      this.abort(this.bestError ?? timedOut(`no response to bulk writes within ${Math.round(this.timeoutMs)} ms`));
   }
 
-  private end(error: QuorateError): void {
+  abort(error: QuorateError): void {
     if (this.over) return;
     const reported = this.isInDoubt ? inDoubt(error) : error;
     this.close();
     this.listener.onFailure(reported);
+  }
+
+  private get isInDoubt(): boolean {
+    return this.packets.all.some(({ sends }) => sends > 0);
   }
 }

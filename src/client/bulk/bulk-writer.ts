@@ -71,7 +71,7 @@ export class BulkWriter implements Closable {
   ) {
     this.window = numberAtLeast(1, options.window ?? defaultWindow, 'window');
     this.timeoutMs = milliseconds(options.timeoutMs ?? connection.timeoutMs, 'timeoutMs');
-    this.callbacks = new BulkCallbacks(connection.ring.log);
+    this.callbacks = new BulkCallbacks(connection.log);
     this.call = new BulkCall(
       connection,
       {
@@ -225,7 +225,7 @@ export class BulkWriter implements Closable {
   /** Sends full packets, and partial packets only while the stream is idle. Batches therefore grow with latency. */
   private send(all: boolean): void {
     const { packet } = this;
-    if (packet.count > 0 && (all || packet.isFull || this.call.isIdle)) this.seal();
+    if (packet.count > 0 && (all || packet.isFull || this.call.isQuiet)) this.seal();
     this.call.send();
   }
 

@@ -18,6 +18,8 @@ export class Packets {
   /** Unacknowledged packets, oldest first. The first `sent` of them are in flight. */
   private readonly unacknowledged: Packet[] = [];
   private sent = 0;
+  /** The number of packets that were in flight when the last stream broke. */
+  private lost = 0;
 
   get inFlight(): number {
     return this.sent;
@@ -50,13 +52,13 @@ export class Packets {
 
   /** Marks all packets as unsent after the stream broke. */
   sendAgain(): void {
+    this.lost = this.sent;
     this.sent = 0;
   }
 
-  /** Takes back the sends of the packets in flight, whose stream has never connected. */
+  /** Takes back the sends on the last stream, which has never connected. */
   unsend(): void {
-    for (const packet of this.unacknowledged.slice(0, this.sent)) packet.sends--;
-    this.sent = 0;
+    for (const packet of this.unacknowledged.slice(0, this.lost)) packet.sends--;
   }
 
   /** Removes the packets that are acknowledged up to this sequence number. */

@@ -1,9 +1,8 @@
 /** Adoption of document changes by consumers, and requests that wait for it. */
 import type { Uptake as AdoptionMessage } from '../../wire/proto/gen/quorate.js';
 import { milliseconds } from '../checks.js';
-import type { Procedure } from '../connection/client-call.js';
+import type { Procedure, RpcResponse } from '../connection/client-call.js';
 import type { Connection } from '../connection/connection.js';
-import type { RpcResponse } from '../connection/ring.js';
 import type { CallOptions } from '../options.js';
 
 /** Options for waiting until consumers adopt a change. */
@@ -84,7 +83,7 @@ export function waitingCall<Req extends object, Res extends RpcResponse, Result>
   return Promise.resolve().then(() => {
     const waitMs = Math.ceil(milliseconds(options.waitMs, 'waitMs'));
     return connection.unary(
-      { ...procedure, hedgeAfterMs: waitMs + connection.ring.tuning.hedgeAfterMs },
+      { ...procedure, hedgeAfterMs: waitMs + connection.tuning.hedgeAfterMs },
       // Send at least 1, because a waitMs of 0 omits the adoption from the response.
       { ...request, waitMs: Math.max(1, waitMs) },
       { ...options, timeoutMs: options.timeoutMs ?? Math.max(0, waitMs) + connection.timeoutMs },

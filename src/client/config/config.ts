@@ -480,7 +480,7 @@ export class ConfigClient {
    * console.log(view.current.get('db/url')?.text());
    */
   view(selection: ConfigSelection, options?: ViewOptions): ConfigView {
-    const { log } = this.connection.ring;
+    const { log } = this.connection;
     return new LiveView(new ConfigSource(this.connection, selection), configViewModel, log, options?.signal);
   }
 
@@ -525,7 +525,7 @@ export class ConfigClient {
 
   /** Unlike a read, this listing is never denied, and does not fetch a secret. */
   private async warnIfDocument(namespace: string, key: string): Promise<void> {
-    const { log, tuning } = this.connection.ring;
+    const { log, tuning } = this.connection;
     const listing = { prefix: key, pageSize: 1, keysOnly: true, readableOnly: true, stable: true };
     const options = { ...listing, consistency: 'serializable', timeoutMs: tuning.hedgeAfterMs } as const;
     const page = await this.listPage(namespace, options).catch(() => undefined);

@@ -188,7 +188,7 @@ export class ReleaseClient {
   ): Promise<Release> {
     for (;;) {
       const found = await this.poll(release, options?.signal);
-      void invokeMethod(this.connection.ring.log, options, 'onPoll', found);
+      void invokeMethod(this.connection.log, options, 'onPoll', found);
       if (found.state !== 'RUNNING' && !found.awaitsApproval) return found;
       await pause(pollMs, options?.signal);
     }
@@ -210,7 +210,7 @@ export class ReleaseClient {
   private beginRequest(changes: readonly PublishChange[], options: BeginReleaseOptions) {
     const request = { ...publishRequest(this.connection, changes, options), rollout: checkedRollout(options) };
     for (const { forMs } of options.manual ? [] : (options.steps ?? []))
-      warnAboutZeros(this.connection.ring.log, ["a release step's forMs", forMs, '5 minutes']);
+      warnAboutZeros(this.connection.log, ["a release step's forMs", forMs, '5 minutes']);
     return request;
   }
 }

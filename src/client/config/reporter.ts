@@ -118,16 +118,15 @@ export class Reporter implements Feedback {
       exitCause: exit && causes[exit.cause],
       exitReason: exit?.reason,
     };
-    const request = procedure.method.request.encode({ ...this.takeReport(), ...ending });
-    const deadline = Date.now() + this.connection.ring.tuning.closeMs;
+    const request = { ...this.takeReport(), ...ending };
     for (const endpoint of [this.endpoint, previous])
-      endpoint?.sendFinal(procedure.method, request, this.connection.identity.metadata, deadline);
+      if (endpoint) this.connection.sendFinal(procedure, request, endpoint);
     this.onLost();
   }
 
   sendSoon(): void {
     if (this.soon || !this.endpoint) return;
-    const { tuning, random } = this.connection.ring;
+    const { tuning, random } = this.connection;
     this.soon = setLongTimeout(() => this.send(), tuning.acknowledgeMs + random() * this.pace.spreadMs).unref();
   }
 
@@ -156,7 +155,7 @@ export class Reporter implements Feedback {
       // Retry if the member does not know the watch, because the report may have arrived first.
       (known) => known || this.sendSoon(),
       (error: unknown) => {
-        this.connection.ring.log.debug({ error: errorMessage(error) }, 'failed to send a watch report');
+        this.connection.log.debug({ error: errorMessage(error) }, 'failed to send a watch report');
         this.sendSoon();
       },
     );

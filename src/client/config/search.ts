@@ -27,6 +27,6 @@ export async function search(connection: Connection, text: string, options: Sear
 }
 
 /** Delays hedging for a method whose pages end at a time limit, because a slow page does not mean a slow member. */
-export function scanning<Procedure extends object>({ ring }: Connection, procedure: Procedure): Procedure {
-  return { ...procedure, hedgeAfterMs: limits.scanPageMs + ring.tuning.hedgeAfterMs };
+export function scanning<Procedure extends object>({ tuning }: Connection, procedure: Procedure): Procedure {
+  return { ...procedure, hedgeAfterMs: limits.scanPageMs + tuning.hedgeAfterMs };
 }

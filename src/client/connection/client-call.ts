@@ -4,17 +4,24 @@ import { maxTimerMs, setLongTimeout, type Timer } from '../../base/async/timers.
 import { isDenial, QuorateError } from '../../base/errors.js';
 import { limits } from '../../base/limits.js';
 import type { SentMetadata } from '../../net/grpc/call-headers.js';
+import type { ResponseHeader } from '../../wire/proto/gen/quorate.js';
 import type { Method } from '../../wire/proto/schema.js';
 import { addAbortListener, removeAbortListener } from '../abort-listeners.js';
-import { anonymousMetadata, type Identity } from '../auth/identity.js';
+import { anonymousMetadata } from '../auth/identity.js';
 import { cancelled, type Failure, failureOf, identityChangedInDoubt, inDoubt, mayHaveBeenApplied } from '../errors.js';
 import type { Backoff } from './backoff.js';
-import type { Endpoint } from './endpoint.js';
+import type { Connection } from './connection.js';
+import { type Endpoint, timedOut } from './endpoint.js';
 import { opaque } from './opaque.js';
 import { withOperation } from './operation.js';
-import type { Ring, RpcResponse } from './ring.js';
+import { lateMs, type Subchannel } from './subchannel.js';
 import type { UnaryCall } from './transport.js';
-import type { WaitingCall, WaitingCalls } from './waiting.js';
+import type { WaitingCall } from './waiting.js';
+
+/** The fields that all responses share. */
+export interface RpcResponse {
+  readonly header?: ResponseHeader | null;
+}
 
 /** Describes how the client calls an RPC method. */
 export interface Procedure<Req extends object, Res extends RpcResponse, Result> {
@@ -27,39 +34,40 @@ export interface Procedure<Req extends object, Res extends RpcResponse, Result> 
   readonly writes?: boolean;
   /** True for the Login RPC, which does not wait for a session and sends no credentials. */
   readonly isLogin?: boolean;
+  /** True for a last report, which the client's close() waits for. */
+  readonly isFinal?: boolean;
   /** Converts expected errors, such as "not found", into a result. Rethrows all others. */
   recover?(error: QuorateError): Result;
 }
 
 interface Attempt {
   readonly endpoint: Endpoint;
+  readonly subchannel: Subchannel;
   /** When the attempt started, by performance.now(). */
   readonly startedAt: number;
   readonly shown: SentMetadata;
   call: UnaryCall | undefined;
 }
 
+/** A copy of a larger request would compete with the original. */
+const smallBytes = 16 * 1024;
+
 export class ClientCall<Res extends RpcResponse, Result> implements WaitingCall {
   /** Sent in addition to the credentials. */
   headers: SentMetadata | undefined;
-  /** The encoded request, reused for every attempt. */
-  private request: Buffer | undefined;
-  private timeoutMs = 0;
+  /** The most informative error so far, reported if the call times out. */
+  lastError: QuorateError | undefined;
   /** The deadline, by performance.now(). */
-  private deadline = 0;
-  private signal: AbortSignal | undefined;
-  private only: Endpoint | undefined;
+  private readonly deadline: number;
   /** The attempts in flight, oldest first. */
   private readonly attempts: Attempt[] = [];
-  /** The number of attempts since the last backoff. */
-  private triedInRound = 0;
+  /** The endpoints that have failed the call since the last backoff. */
+  private tried: Endpoint[] = [];
   /** The number of errors that may or may not be retryable. Such errors are retried once per endpoint. */
   private ambiguousFailures = 0;
   private hedgeAt = 0;
   private backoff: Backoff | undefined;
   private pause: Timer | undefined;
-  /** The most informative error so far, reported if the call times out. */
-  private bestError: QuorateError | undefined;
   private done = false;
   private writes = false;
   /** True if a failed attempt may nevertheless have been applied. */
@@ -68,41 +76,32 @@ export class ClientCall<Res extends RpcResponse, Result> implements WaitingCall 
   private awaitsLogin = false;
   private denials = 0;
 
+  /** @param only Sends the request only to this endpoint, without retries. */
   constructor(
-    private readonly ring: Ring,
-    private readonly waiting: WaitingCalls,
-    private readonly identity: Identity,
+    private readonly connection: Connection,
     private readonly procedure: Procedure<object, Res, Result>,
+    private readonly request: Buffer,
+    private readonly timeoutMs: number,
+    private readonly signal: AbortSignal | undefined,
+    private readonly only: Endpoint | undefined,
     private readonly resolve: (result: Result) => void,
     private readonly reject: (error: unknown) => void,
-  ) {}
-
-  /** @param only Sends the request only to this endpoint, without retries. */
-  start(
-    request: Buffer,
-    timeoutMs: number,
-    signal: AbortSignal | undefined,
-    only: Endpoint | undefined,
-    writes = false,
-  ): void {
-    this.signal = signal;
-    if (signal?.aborted) {
-      this.onAbort();
-      return;
-    }
-    if (request.length > limits.clientMessageBytes) {
-      const text = `the request has ${request.length} bytes; at most ${limits.clientMessageBytes} are allowed`;
-      this.fail(new QuorateError('REQUEST_TOO_LARGE', text));
-      return;
-    }
-    this.request = request;
-    this.timeoutMs = timeoutMs;
+  ) {
     this.deadline = performance.now() + timeoutMs;
-    this.only = only;
-    this.writes = writes;
-    addAbortListener(signal, this.onAbort);
-    this.waiting.add(this);
-    this.attempt(only ?? this.ring.preferred);
+  }
+
+  start(writes: boolean): void {
+    const { length } = this.request;
+    if (this.signal?.aborted) this.onAbort();
+    else if (length > limits.clientMessageBytes) {
+      const text = `the request has ${length} bytes; at most ${limits.clientMessageBytes} are allowed`;
+      this.fail(new QuorateError('REQUEST_TOO_LARGE', text));
+    } else {
+      this.writes = writes;
+      addAbortListener(this.signal, this.onAbort);
+      this.connection.waiting.add(this);
+      this.attempt(this.only ?? this.connection.selector.current);
+    }
   }
 
   /**
@@ -111,78 +110,89 @@ export class ClientCall<Res extends RpcResponse, Result> implements WaitingCall 
    */
   get isAtWork(): boolean {
     const [oldest] = this.attempts;
-    if (oldest?.endpoint.isReceiving(this.ring.tuning.hedgeAfterMs)) return true;
-    const isAccepted = oldest !== undefined && performance.now() - oldest.startedAt > this.ring.tuning.hedgeAfterMs;
+    if (!oldest || oldest.endpoint.isCongested) return oldest !== undefined;
+    const isAccepted = performance.now() - oldest.startedAt > this.connection.tuning.hedgeAfterMs;
     return isAccepted && this.procedure.hedgeAfterMs !== undefined;
   }
 
-  get lastError(): QuorateError | undefined {
-    return this.bestError;
-  }
-
   sweep(now: number): void {
-    if (now >= this.deadline && (this.awaitsLogin || this.timeoutMs > maxTimerMs)) {
-      this.timeOut();
-      return;
+    const newest = this.attempts.at(-1);
+    if (now >= this.deadline) this.expire();
+    else if (newest && !this.awaitsLogin && now >= Math.min(newest.startedAt + lateMs, this.hedgeAt)) {
+      newest.subchannel.observe();
+      if (!this.only) this.hedge(newest, now);
     }
-    if (this.awaitsLogin) return;
-    const newest = this.attempts[this.attempts.length - 1];
-    if (!newest || this.only) return;
-    const { preferred } = this.ring;
-    // The client has failed back, so the address of this attempt may be unreachable.
-    const isAbandoned = !newest.endpoint.hasResponded && this.ring.failedBackAt > newest.startedAt;
-    if (isAbandoned && !this.pause && !this.busy(preferred)) {
-      this.attempt(preferred);
-      return;
-    }
-    const { hedgeAfterMs } = this.ring.tuning;
-    const isReceiving = newest.call?.isArriving
-      ? newest.endpoint.isReceiving(hedgeAfterMs)
-      : newest.endpoint.mayHaveQueued(this.hedgeAt - hedgeAfterMs, hedgeAfterMs);
-    if (now < this.hedgeAt || now >= this.deadline) return;
-    if (!isReceiving) this.ring.leave(newest.endpoint, 'timed out waiting for a response');
-    // The response may be queued behind another. The member is healthy, but a copy must be sent while there is time.
-    else if (newest.call?.isArriving || now < this.deadline - hedgeAfterMs) return;
-    const next = this.idleAfter(newest.endpoint);
-    if (next) this.attempt(next);
   }
 
   abort(error: QuorateError): void {
-    this.fail(error);
+    if (!this.procedure.isFinal) this.fail(error);
   }
 
   private readonly onAbort = (): void => this.fail(cancelled('the call was aborted', this.signal));
 
+  /** Sends a copy of a late request, if that may be answered sooner. */
+  private hedge({ endpoint, subchannel, startedAt }: Attempt, now: number): void {
+    const { attempts, connection } = this;
+    const { current, confirmedAt } = connection.selector;
+    const { hedgeAfterMs } = connection.tuning;
+    if (attempts.some((each) => each.call?.isArriving && now - each.subchannel.receivedAt < hedgeAfterMs)) return;
+    const isSmall = this.request.length <= smallBytes && this.procedure.hedgeAfterMs === undefined;
+    if (isSmall && !this.pause) {
+      endpoint.relieve();
+      const hasMoved = confirmedAt > startedAt && current.state === 'good' && endpoint.state !== 'good';
+      const to = hasMoved ? current : endpoint;
+      if (
+        attempts.every((each) => each.subchannel !== to.quickest) &&
+        (hasMoved || to.isCongested || confirmedAt > startedAt)
+      ) {
+        this.attempt(to);
+        return;
+      }
+    }
+    // A copy that has reached the same member at another address is not worth another wait.
+    const twins = attempts.map((each) => each.endpoint).filter((each) => isSmall && each.sharesMemberWith(endpoint));
+    if (now < this.hedgeAt && (twins.length === 0 || !this.next([]))) return;
+    // A probe that was sent when the response was almost due, and has been answered, shows that the member is stuck.
+    const isQueued = now - subchannel.congestedAt < hedgeAfterMs && subchannel.clearedAt < this.hedgeAt - 2 * lateMs;
+    if (!isQueued)
+      for (const each of [...twins, endpoint]) each.onFailure(timedOut('timed out waiting for a response'));
+    // The member is healthy, but a copy must be sent while there is time.
+    else if (now < this.deadline - hedgeAfterMs) return;
+    const next = this.next([]);
+    if (next) this.attempt(next);
+    else this.hedgeAt = now + hedgeAfterMs;
+  }
+
   private attempt(endpoint: Endpoint): void {
-    if (!this.request || this.awaitsLogin) return;
+    if (this.awaitsLogin) return;
+    const { identity, selector, tuning } = this.connection;
     const { isLogin } = this.procedure;
-    const login = isLogin ? undefined : this.identity.pending(this.only);
+    const login = isLogin ? undefined : identity.pending(this.only);
     if (login !== undefined) {
       this.awaitsLogin = true;
-      const wasPreferred = !this.only && endpoint === this.ring.preferred;
-      // The login may have found the member to be down and changed the preferred endpoint.
-      void login.then((failure) => this.afterLogin(wasPreferred ? this.ring.preferred : endpoint, failure));
+      const wasCurrent = !this.only && endpoint === selector.current;
+      // The login may have found the member to be down.
+      void login.then((failure) => this.afterLogin(wasCurrent ? selector.current : endpoint, failure));
       return;
     }
-    const credentials = isLogin ? anonymousMetadata : this.identity.metadata;
+    const credentials = isLogin ? anonymousMetadata : identity.metadata;
     if (this.isInDoubt && this.wasAnonymous !== (credentials === anonymousMetadata)) {
       this.fail(identityChangedInDoubt());
       return;
     }
     this.wasAnonymous = credentials === anonymousMetadata;
     const now = performance.now();
-    const attempt: Attempt = { endpoint, startedAt: now, shown: credentials, call: undefined };
+    const subchannel = this.only ? endpoint.main : endpoint.quickest;
+    const attempt: Attempt = { endpoint, subchannel, startedAt: now, shown: credentials, call: undefined };
     this.attempts.push(attempt);
-    this.triedInRound++;
     // Delay hedging for a large request. It may still be uploading over a slow link, where a copy would only compete
     // with it.
     const uploadMs = Math.min(this.timeoutMs / 3, (1_000 * this.request.length) / limits.minLinkBytesPerSecond);
-    this.hedgeAt = now + uploadMs + (this.procedure.hedgeAfterMs ?? this.ring.tuning.hedgeAfterMs);
+    this.hedgeAt = now + uploadMs + (this.procedure.hedgeAfterMs ?? tuning.hedgeAfterMs);
     // grpc-js cannot time a distant deadline, and throws an uncatchable error for a very distant one.
-    // sweep() enforces such deadlines instead.
     const deadline =
       this.timeoutMs > maxTimerMs ? Number.POSITIVE_INFINITY : Date.now() + Math.max(1, this.deadline - now);
-    attempt.call = endpoint.transport.unary(
+    attempt.call = subchannel.unary(
       this.procedure.method,
       this.request,
       this.headers ? opaque({ ...this.headers, ...credentials }) : credentials,
@@ -206,26 +216,26 @@ export class ClientCall<Res extends RpcResponse, Result> implements WaitingCall 
     if (!failure) this.attempt(endpoint);
     else if (failure.retry === 'never' || this.only) this.fail(failure.error);
     else {
-      if (!this.bestError || !isMostInformative(this.bestError)) this.bestError = failure.error;
+      this.remember(failure.error);
       this.backOff(failure.retryAfterMs);
     }
   }
 
   private onDenial({ endpoint, shown }: Attempt, error: QuorateError): void {
-    if (++this.denials > this.ring.size || !this.identity.renew(error, shown)) this.fail(error);
+    const { endpoints, identity } = this.connection;
+    if (++this.denials > endpoints.size || !identity.renew(error, shown)) this.fail(error);
     else if (this.denials === 1 || this.only) this.attempt(endpoint);
     else {
       // The member rejected a fresh session, so try another. It may be partitioned and not know the current password.
-      this.ring.leave(endpoint, 'the member rejected a new session');
-      this.attempt(this.idleAfter(endpoint) ?? endpoint);
+      this.tried.push(endpoint);
+      this.attempt(this.next(this.tried) ?? endpoint);
     }
   }
 
   private onResponse(attempt: Attempt, response: Res): void {
     this.remove(attempt);
     this.end();
-    attempt.endpoint.noteResponse(attempt.startedAt);
-    this.ring.hear(response, attempt.endpoint);
+    attempt.endpoint.onResponse(response.header, attempt.startedAt);
     try {
       this.resolve(this.procedure.convert(response));
     } catch (error) {
@@ -235,14 +245,12 @@ export class ClientCall<Res extends RpcResponse, Result> implements WaitingCall 
 
   /** Handles an error that must not be retried. */
   private onFinalError(error: QuorateError): void {
-    if (!this.procedure.recover) {
-      this.fail(error);
-      return;
-    }
+    const { recover } = this.procedure;
     const reported = this.toReport(error);
     this.end();
     try {
-      this.resolve(this.procedure.recover(reported));
+      if (recover) this.resolve(recover(reported));
+      else this.reject(reported);
     } catch (unrecovered) {
       this.reject(unrecovered);
     }
@@ -255,55 +263,58 @@ export class ClientCall<Res extends RpcResponse, Result> implements WaitingCall 
       this.timeOut(attempt);
       return;
     }
-    const { endpoint } = attempt;
+    const { endpoint, subchannel } = attempt;
+    const { size } = this.connection.endpoints;
     this.remove(attempt);
-    if (isDenial(error.reason)) {
-      this.onDenial(attempt, error);
-    } else if (retry === 'never' || this.only || (retry === 'once' && ++this.ambiguousFailures >= this.ring.size)) {
+    // A second connection may fail by itself, and a pinned call must not move the client.
+    if (subchannel === endpoint.main && !this.only) endpoint.onFailure(error);
+    if (isDenial(error.reason)) this.onDenial(attempt, error);
+    else if (retry === 'never' || this.only || (retry === 'once' && ++this.ambiguousFailures >= size))
       this.onFinalError(error);
-    } else {
-      if (!this.bestError || !isMostInformative(this.bestError)) this.bestError = error;
-      if (retry === 'elsewhere') this.ring.leave(endpoint, error.message);
-      const next = retry === 'later' || this.triedInRound >= this.ring.size ? undefined : this.idleAfter(endpoint);
+    else {
+      this.remember(error);
+      if (subchannel === endpoint.main) this.tried.push(endpoint);
+      const next = retry === 'later' ? undefined : this.next(this.tried);
       if (next) this.attempt(next);
       else this.backOff(retryAfterMs);
     }
   }
 
+  private remember(error: QuorateError): void {
+    if (!this.lastError || !isMostInformative(this.lastError)) this.lastError = error;
+  }
+
   /** Delays the next attempt, after all members have been tried or a member has asked the client to retry later. */
   private backOff(retryAfterMs: number | undefined): void {
     if (this.pause) return;
-    this.backoff ??= this.ring.backoff();
+    this.backoff ??= this.connection.backoff();
     const delay = this.backoff.next(retryAfterMs);
     if (performance.now() + delay >= this.deadline) {
       if (this.attempts.length === 0) this.timeOut();
       return;
     }
     this.pause = setLongTimeout(() => {
-      this.pause = undefined;
-      this.triedInRound = 0;
-      const { preferred } = this.ring;
-      const next = this.busy(preferred) ? this.idleAfter(preferred) : preferred;
+      [this.pause, this.tried] = [undefined, []];
+      const next = this.next([]);
       if (next) this.attempt(next);
     }, delay);
   }
 
-  /** Returns the next endpoint in the ring that has no attempt of this call in flight. */
-  private idleAfter(endpoint: Endpoint): Endpoint | undefined {
-    let next = endpoint;
-    for (let tried = 0; tried < this.ring.size; tried++) {
-      next = this.ring.after(next);
-      if (next !== endpoint && !this.busy(next)) return next;
-    }
-    return undefined;
-  }
-
-  private busy(endpoint: Endpoint): boolean {
-    return this.attempts.some((attempt) => attempt.endpoint === endpoint);
+  /** Returns the best endpoint that has no attempt of this call in flight. */
+  private next(except: readonly Endpoint[]): Endpoint | undefined {
+    const isBusy = (endpoint: Endpoint) => this.attempts.some((each) => each.endpoint === endpoint);
+    return this.connection.selector.next((endpoint) => except.includes(endpoint) || isBusy(endpoint));
   }
 
   private remove(attempt: Attempt): void {
     this.attempts.splice(this.attempts.indexOf(attempt), 1);
+  }
+
+  /** Enforces the deadline wherever no transport does. */
+  private expire(): void {
+    const held = this.attempts.find(({ call }) => call?.isHeld);
+    held?.call?.cancel();
+    if (held || this.awaitsLogin || this.timeoutMs > maxTimerMs) this.timeOut(held);
   }
 
   /**
@@ -312,14 +323,14 @@ export class ClientCall<Res extends RpcResponse, Result> implements WaitingCall 
    * @param ended the attempt that has reported the deadline
    */
   private timeOut(ended?: Attempt): void {
-    const { bestError } = this;
+    const { lastError } = this;
     const oldest = this.attempts[0];
     const isUnresponsive = oldest !== undefined && performance.now() - oldest.startedAt > this.timeoutMs / 4;
     if (ended) this.remove(ended);
-    if (!bestError || (isUnresponsive && !isMostInformative(bestError)))
-      this.fail(new QuorateError('DEADLINE_EXCEEDED', `no response within ${Math.round(this.timeoutMs)} ms`));
+    if (!lastError || (isUnresponsive && !isMostInformative(lastError)))
+      this.fail(timedOut(`no response within ${Math.round(this.timeoutMs)} ms`));
     // The other attempts have the same deadline, and will then report whether they were sent.
-    else if (!ended || this.hasLostAttempt || this.attempts.length === 0) this.fail(bestError);
+    else if (!ended || this.hasLostAttempt || this.attempts.length === 0) this.fail(lastError);
   }
 
   private fail(error: QuorateError): void {
@@ -330,15 +341,14 @@ export class ClientCall<Res extends RpcResponse, Result> implements WaitingCall 
   }
 
   private toReport(error: QuorateError): QuorateError {
-    const { request } = this;
     const isLocal = error.reason === 'UNREACHABLE' || error.reason === 'DEADLINE_EXCEEDED';
-    const named = isLocal && request ? withOperation(error, this.procedure.method, request) : error;
+    const named = isLocal ? withOperation(error, this.procedure.method, this.request) : error;
     return this.isInDoubt ? inDoubt(named) : named;
   }
 
   private end(): void {
     this.done = true;
-    this.waiting.delete(this);
+    this.connection.waiting.delete(this);
     removeAbortListener(this.signal, this.onAbort);
     this.pause?.cancel();
     for (const attempt of this.attempts) attempt.call?.cancel();

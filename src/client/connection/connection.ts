@@ -6,6 +6,8 @@
 import { randomBytes } from 'node:crypto';
 import path from 'node:path';
 import { QuorateError } from '../../base/errors.js';
+import type { Log } from '../../base/log.js';
+import type { Random } from '../../base/random.js';
 import { errorMessage } from '../../base/thrown.js';
 import type { SentMetadata } from '../../net/grpc/call-headers.js';
 import {
@@ -29,17 +31,17 @@ import {
 } from '../options.js';
 import { DefaultLog } from '../warnings.js';
 import { Stalls } from '../watch/stalls.js';
-import { ClientCall, type Procedure } from './client-call.js';
+import { Backoff } from './backoff.js';
+import { ClientCall, type Procedure, type RpcResponse } from './client-call.js';
 import type { Endpoint } from './endpoint.js';
 import { parseEndpoint, parseEndpoints, wantTls } from './endpoint-list.js';
-import { Failback } from './failback.js';
+import { EndpointSet } from './endpoint-set.js';
 import { opaque } from './opaque.js';
 import { Pacer } from './pacer.js';
 import { isBeyondLoopback } from './plain-text.js';
 import { Rebalancer } from './rebalancer.js';
-import { Reconnector } from './reconnector.js';
 import { encodeRequest } from './request.js';
-import { Ring, type RingHost, type RpcResponse } from './ring.js';
+import { Selector } from './selector.js';
 import { Startup } from './startup.js';
 import { secureContext, tlsFromEnvironment } from './tls.js';
 import type { Cancellable, OpenTransport } from './transport.js';
@@ -63,20 +65,17 @@ const listMembers = {
   }),
 };
 
-/** Needs no quorum, so its header shows at once whether the member has one. */
-const isCurrent = {
-  method: clusterService.listMembers,
-  convert: ({ header }: ListMembersResponse) => !header?.staleMs,
-};
-
 const login = { method: authService.login, isLogin: true, convert: (response: LoginResponse) => response };
 
 export class Connection {
-  readonly ring: Ring;
+  readonly tuning: Tuning;
+  readonly log: Log;
+  readonly random: Random;
+  readonly endpoints: EndpointSet;
+  readonly selector: Selector;
+  readonly waiting: WaitingCalls;
   readonly identity: Identity;
   readonly consumer: ConsumerIdentity;
-  readonly rebalancer = opaque(new Rebalancer(this));
-  readonly reconnector: Reconnector;
   readonly startup = opaque(new Startup(this));
   /** Sends the acknowledgments that no drain waits for. */
   readonly pacer: Pacer;
@@ -89,18 +88,9 @@ export class Connection {
   beforeWrite: (() => void) | undefined;
   /** Sent with each unary write. */
   writeHeaders: SentMetadata | undefined;
-  private readonly waiting: WaitingCalls;
-  private readonly failback = opaque(
-    new Failback<Endpoint>({
-      current: () => this.ring.preferred,
-      responsive: () => this.ring.responsive,
-      probe: (endpoint, signal) =>
-        this.unary(isCurrent, {}, { signal, timeoutMs: this.ring.tuning.hedgeAfterMs }, endpoint).catch(() => false),
-      moveTo: (endpoint) => this.failBack(endpoint),
-    }),
-  );
+  private readonly rebalancer = opaque(new Rebalancer(this));
   private readonly adopted = new Set<Closable>();
-  private readonly cacheWrites = new Set<Promise<void>>();
+  private readonly finishing = new Set<Promise<unknown>>();
   private requestPrefix: string | undefined;
   private requests = 0;
   private isClosed = false;
@@ -118,24 +108,22 @@ export class Connection {
     const addresses = parseEndpoints(options?.endpoints);
     if (typeof given.warn !== 'function')
       throw invalidArgument('log', 'a logger with debug, info, warn and error methods', given);
-    const log = guardedLog(given);
     const tls = options.tls ?? (wantTls(options.endpoints) ? tlsFromEnvironment(process.env) : undefined);
-    const random = options.random ?? Math.random;
     const rebalances = flag(options.rebalance ?? true, 'rebalance') && Number.isFinite(fullTuning.membersMs);
     // Fail fast on invalid TLS options.
     secureContext(tls);
+    [this.tuning, this.log, this.random] = [fullTuning, guardedLog(given), options.random ?? Math.random];
     this.pacer = opaque(new Pacer(fullTuning.acknowledgeMs));
-    const host: RingHost = {
+    this.endpoints = new EndpointSet(addresses, {
+      tuning: fullTuning,
       open: (address, arrange) => open(address, tls, fullTuning, arrange),
       isExposed: (address) => tls === undefined && isBeyondLoopback(address),
       onMembershipChange: () => this.refreshMembers(),
       onExcess: () => rebalances && this.rebalancer.onExcess(),
-      onFailover: () => this.failback.start(),
-      // A stream must not move while it handles a response.
-      onRebuilt: (configured) => queueMicrotask(() => this.rebalancer.moveTo(configured)),
-    };
-    this.ring = new Ring(addresses, host, fullTuning, log, random);
-    this.reconnector = opaque(new Reconnector(this.ring, (at) => this.rebalancer.onReconnected(at)));
+      onChange: (endpoint) => this.selector.update(endpoint),
+      onReconnected: (endpoint) => endpoint === this.selector.current && this.selector.notify(),
+    });
+    this.selector = opaque(new Selector(this));
     this.timeoutMs = milliseconds(options.timeoutMs ?? 10_000, 'timeoutMs');
     const cacheDir = options.cacheDir ?? (process.env.QUORATE_CACHE_DIR || undefined);
     this.cacheDir = cacheDir === undefined ? undefined : path.resolve(text(cacheDir, 'cacheDir'));
@@ -145,10 +133,10 @@ export class Connection {
       flag(options.anonymous ?? false, 'anonymous') ? {} : chooseCredentials(options, process.env),
       async (user, password, only) => {
         // A member at a learned address gets no password while it cannot show its cluster, but may be asked for its status.
-        const at = only && this.ring.isConfigured(only) ? only : undefined;
+        const at = only && this.endpoints.isConfigured(only) ? only : undefined;
         return (await this.login(user, password, noOptions, at)).session;
       },
-      log,
+      this.log,
     );
   }
 
@@ -177,22 +165,30 @@ export class Connection {
   ): Promise<Result> {
     let waiting: Cancellable | undefined;
     const result = new Promise<Result>((resolve, reject) => {
-      if (this.isClosed) {
-        reject(cancelled('the client is closed'));
-        return;
-      }
+      if (this.isClosed && !procedure.isFinal) throw cancelled('the client is closed');
       const signal = abortSignal(options.signal);
       const timeoutMs = milliseconds(options.timeoutMs ?? this.timeoutMs, 'timeoutMs');
-      const call = new ClientCall(this.ring, this.waiting, this.identity, procedure, resolve, reject);
+      const encoded = encodeRequest(procedure.method.request, request);
+      const call = new ClientCall(this, procedure, encoded, timeoutMs, signal, only, resolve, reject);
       const writes = procedure.writes ?? 'requestId' in request;
       if (writes) {
         this.beforeWrite?.();
         call.headers = this.writeHeaders;
       }
-      call.start(encodeRequest(procedure.method.request, request), timeoutMs, signal, only, writes);
+      call.start(writes);
       if (timeoutMs > patientMs) waiting = this.stalls.expectResponse(call);
     });
     return waiting ? result.finally(waiting.cancel) : result;
+  }
+
+  /** Sends a watch's last report, which close() waits for. The response is ignored. */
+  sendFinal<Req extends object>({ method }: Procedure<Req, RpcResponse, unknown>, request: Req, to: Endpoint): void {
+    const procedure = { method, isFinal: true, convert: () => {} };
+    this.finishBeforeClose(this.unary(procedure, request, { timeoutMs: this.tuning.closeMs }, to).catch(() => {}));
+  }
+
+  backoff(): Backoff {
+    return new Backoff(this.tuning.backoffStartMs, this.tuning.backoffCapMs, this.random);
   }
 
   login(user: string, password: string, options?: CallOptions, only?: Endpoint): Promise<LoginResponse> {
@@ -208,23 +204,19 @@ export class Connection {
 
   /** @throws QuorateError INVALID_FIELD */
   endpointAt(address: string): Endpoint {
-    const found = this.ring.find(parseEndpoint(address));
+    const found = this.endpoints.find(parseEndpoint(address));
     if (!found) throw new QuorateError('INVALID_FIELD', `'${address}' is not one of the client's endpoints`);
     return found;
   }
 
-  /** Adds the members that this endpoint lists, for a caller that cannot wait for the background refresh. Never rejects. */
-  async learnMembers(at: Endpoint, signal: AbortSignal | undefined): Promise<void> {
-    if (this.ring.tuning.membersMs === Number.POSITIVE_INFINITY) return;
-    const members = await this.unary(listMembers, {}, { signal }, at).catch(() => undefined);
-    if (members && !this.isClosed) this.ring.updateMembers(members.addresses, members.hash);
-  }
-
-  private failBack(to: Endpoint): void {
-    const from = this.ring.preferred;
-    if (!this.rebalancer.moveTo(to)) return;
-    this.ring.failedBackAt = performance.now();
-    this.ring.log.info({ from: from.address, to: to.address }, 'left an address that has never responded');
+  /** Adds the members that an endpoint lists, or else any member. Never rejects. */
+  async learnMembers(at?: Endpoint, signal?: AbortSignal): Promise<void> {
+    if (this.tuning.membersMs === Number.POSITIVE_INFINITY) return;
+    const options = { signal, timeoutMs: Math.min(this.timeoutMs, patientMs) };
+    const members = await this.unary(listMembers, {}, options, at).catch(() => undefined);
+    if (!members) return;
+    this.endpoints.update(members.addresses, members.hash);
+    this.selector.update();
   }
 
   /**
@@ -233,28 +225,13 @@ export class Connection {
    */
   private refreshMembers(): void {
     const now = performance.now();
-    const { membersMs } = this.ring.tuning;
-    if (this.isClosed || this.isRefreshingMembers || now < this.nextRefreshAt || membersMs === Number.POSITIVE_INFINITY)
-      return;
+    if (this.isRefreshingMembers || now < this.nextRefreshAt) return;
     this.isRefreshingMembers = true;
-    this.nextRefreshAt = now + membersMs;
-    const learn = ({ addresses, hash }: ReturnType<typeof listMembers.convert>) => {
-      this.isRefreshingMembers = false;
-      this.ring.updateMembers(addresses, hash);
-      this.startup.check();
-    };
-    const giveUp = () => {
-      this.isRefreshingMembers = false;
-    };
+    this.nextRefreshAt = now + this.tuning.membersMs;
     // Defer the refresh, so that a client that is closed after one request skips it.
-    setImmediate(() => {
-      if (this.isClosed) return;
-      new ClientCall(this.ring, this.waiting, this.identity, listMembers, learn, giveUp).start(
-        listMembers.method.request.encode({}),
-        this.timeoutMs,
-        undefined,
-        undefined,
-      );
+    setImmediate(async () => {
+      await this.learnMembers();
+      this.isRefreshingMembers = false;
     });
   }
 
@@ -269,10 +246,10 @@ export class Connection {
     this.adopted.delete(closable);
   }
 
-  /** Makes close() wait for the write of a cache file. The promise must not reject. */
-  finishBeforeClose(write: Promise<void>): void {
-    this.cacheWrites.add(write);
-    void write.then(() => this.cacheWrites.delete(write));
+  /** Makes close() wait, as for the write of a cache file. The promise must not reject. */
+  finishBeforeClose(work: Promise<unknown>): void {
+    this.finishing.add(work);
+    void work.then(() => this.finishing.delete(work));
   }
 
   /**
@@ -285,10 +262,9 @@ export class Connection {
     for (const closable of [...this.adopted]) closable.close();
     this.adopted.clear();
     this.rebalancer.close();
-    this.reconnector.close();
-    this.failback.stop();
     this.waiting.abortAll(cancelled('the client was closed'));
-    const finalRequests = this.ring.close();
-    return this.cacheWrites.size === 0 ? finalRequests : Promise.all([finalRequests, ...this.cacheWrites]);
+    if (this.finishing.size > 0) return Promise.all(this.finishing).then(() => this.endpoints.close());
+    this.endpoints.close();
+    return undefined;
   }
 }

@@ -13,15 +13,16 @@ export class DeferredStream<Req, Res>
 {
   /** These are #private, so that logging a client does not print the credentials of the call. */
   #inner: Inner<Req, Res> | undefined;
-  #wait: Cancellable | undefined;
+  readonly #wait: Cancellable | undefined;
   /** The requests so far, while the call may still start. */
   #requests: Req[] | undefined = [];
   #isEnded = false;
   #isPaused = false;
   #isOver = false;
 
-  /** Canceling the stream cancels this wait, until the call has started. */
-  waitFor(wait: Cancellable): void {
+  /** @param wait is canceled with the stream, until the call has started */
+  constructor(wait?: Cancellable) {
+    super();
     this.#wait = wait;
   }
 

@@ -12,9 +12,9 @@ import { limits } from '../../base/limits.js';
 import type { SentMetadata } from '../../net/grpc/call-headers.js';
 import { pacedUserAgent } from '../../net/grpc/send-pacer.js';
 import type { Tuning } from '../options.js';
+import { ByteCounter } from './byte-counter.js';
 import { DeferredStream } from './deferred-stream.js';
 import type { DialGuard } from './dial-guard.js';
-import { DownloadMeter } from './download-meter.js';
 import { type Target, targetOf } from './grpc-js-resolver.js';
 import { opaque } from './opaque.js';
 import { type ChannelCallOptions, connectionDropped, ProbedChannel } from './probed-channel.js';
@@ -42,7 +42,7 @@ function openChannel(
   target: Target,
   tls: TlsOptions | undefined,
   tuning: Tuning,
-  meter: DownloadMeter,
+  bytes: ByteCounter,
 ): ProbedChannel {
   let security = secureChannel(address, tls);
   const haveCredentialsChanged = () => loadTls(tls) !== security.loaded;
@@ -63,7 +63,7 @@ function openChannel(
   const open = (more: ClientOptions, guard: DialGuard) => {
     // Every redial opens a client, which need not parse the same certificates again.
     if (haveCredentialsChanged()) security = secureChannel(address, tls);
-    const guarded = guard.guardCredentials(security.credentials, (socket) => meter.add(socket));
+    const guarded = guard.guardCredentials(security.credentials, (socket) => bytes.add(socket));
     return new Client(target.uri, guarded, {
       ...target.optionsFor(guard),
       ...options,
@@ -71,18 +71,18 @@ function openChannel(
       ...more,
     });
   };
-  return new ProbedChannel(open, tuning, meter, tls && haveCredentialsChanged);
+  return new ProbedChannel(open, tuning, bytes, tls && haveCredentialsChanged);
 }
 
 export const grpcJsTransport: OpenTransport = (address, tls, tuning, arrange) => {
   const target = targetOf(address, arrange);
-  const meter = new DownloadMeter();
-  const channel = openChannel(address, target, tls, tuning, meter);
+  const bytes = new ByteCounter();
+  const channel = openChannel(address, target, tls, tuning, bytes);
   let slowLinkChannel: ProbedChannel | undefined;
   let isClosed = false;
   const channelFor = (request: Buffer): ProbedChannel => {
     if (!dropped.has(request)) return channel;
-    slowLinkChannel ??= openChannel(address, target, tls, { ...tuning, pingTimeoutMs: slowLinkPingTimeoutMs }, meter);
+    slowLinkChannel ??= openChannel(address, target, tls, { ...tuning, pingTimeoutMs: slowLinkPingTimeoutMs }, bytes);
     return slowLinkChannel;
   };
   const stream = <Req, Res, Opened extends ResponseStream<Res>>(open: (client: Client) => Opened) => {
@@ -100,8 +100,8 @@ export const grpcJsTransport: OpenTransport = (address, tls, tuning, arrange) =>
     get connection() {
       return channel.connection;
     },
-    get receivingAt() {
-      return meter.progressAt;
+    get bytesRead() {
+      return bytes.total;
     },
     unary: ({ path, response }, request, sent, deadline, done, isPinned) => {
       const lateAt = performance.now() + tuning.pingTimeoutMs;
@@ -109,14 +109,13 @@ export const grpcJsTransport: OpenTransport = (address, tls, tuning, arrange) =>
       let isCancelled = false;
       const used = channelFor(request);
       const hasLost = used.lossDetector();
-      const decode = meter.counting(response.decode);
       // A member sends the headers together with the response.
       const onHeaders = (): void => {
         handle.isArriving = true;
       };
       const send = (): Cancellable =>
         used.client
-          .makeUnaryRequest(path, identity, decode, request, metadataOf(sent), options, onEnd)
+          .makeUnaryRequest(path, identity, response.decode, request, metadataOf(sent), options, onEnd)
           .on('metadata', onHeaders);
       const onEnd: typeof done = (failure, reply) => {
         if (failure?.details === connectionDropped && performance.now() >= lateAt) dropped.add(request);
@@ -138,20 +137,11 @@ export const grpcJsTransport: OpenTransport = (address, tls, tuning, arrange) =>
     serverStream: ({ path, request, response }, message, sent, isPinned) => {
       const options: ChannelCallOptions = { isPinned };
       return stream((client) =>
-        client.makeServerStreamRequest(
-          path,
-          request.encode,
-          meter.counting(response.decode),
-          message,
-          metadataOf(sent),
-          options,
-        ),
+        client.makeServerStreamRequest(path, request.encode, response.decode, message, metadataOf(sent), options),
       );
     },
     duplexStream: ({ path, request, response }, sent) =>
-      stream((client) =>
-        client.makeBidiStreamRequest(path, request.encode, meter.counting(response.decode), metadataOf(sent)),
-      ),
+      stream((client) => client.makeBidiStreamRequest(path, request.encode, response.decode, metadataOf(sent))),
     disconnect: () => {
       channel.disconnect();
       slowLinkChannel?.disconnect();

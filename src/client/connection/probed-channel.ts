@@ -14,8 +14,8 @@ import {
 } from '@grpc/grpc-js';
 import type { CallFailure } from '../errors.js';
 import type { Tuning } from '../options.js';
+import type { ByteCounter } from './byte-counter.js';
 import type { DialGuard } from './dial-guard.js';
-import type { DownloadMeter } from './download-meter.js';
 import { type CallStatus, connectTimedOut, isOutOfStreamIds, unsent, withUnsent } from './grpc-js-status.js';
 import { Redialer, type RedialTuning } from './redialer.js';
 
@@ -43,7 +43,7 @@ export class ProbedChannel {
   constructor(
     open: (options: ClientOptions, guard: DialGuard) => Client,
     private readonly tuning: RedialTuning & Pick<Tuning, 'pingMs' | 'pingTimeoutMs'>,
-    private readonly meter: DownloadMeter,
+    private readonly bytes: ByteCounter,
     private readonly haveCredentialsChanged?: () => boolean,
   ) {
     this.redialer = new Redialer(
@@ -98,7 +98,6 @@ export class ProbedChannel {
           },
           onReceiveStatus: (ended, next) => {
             this.calls.delete(call);
-            if (ended.code !== status.OK) this.meter.onError();
             if (isOutOfStreamIds(ended)) next(this.onOutOfStreamIds(client, ended));
             else next(hasWaitedTooLong ? unsent(ended, ended.details) : withUnsent(ended));
           },
@@ -124,10 +123,6 @@ export class ProbedChannel {
     return unsent(ended, 'the connection has run out of stream IDs');
   }
 
-  private get aliveAt(): number {
-    return Math.max(this.heardAt, this.meter.progressAt);
-  }
-
   private awaitSilence(since: number): void {
     this.timer = setTimeout(
       () => this.check(since),
@@ -137,8 +132,7 @@ export class ProbedChannel {
 
   /** Probes even if the silent calls have ended, because a client cancels those that take long. */
   private check(since: number): void {
-    const { aliveAt } = this;
-    if (aliveAt > since) this.continueFrom(aliveAt);
+    if (this.heardAt > since) this.continueFrom(this.heardAt);
     else if (this.redialer.isReady) this.probe();
     else this.continueFrom(performance.now());
   }
@@ -149,14 +143,13 @@ export class ProbedChannel {
   }
 
   private probe(): void {
-    const sentAt = performance.now();
-    this.meter.sample();
+    const { total } = this.bytes;
     const deadline = Date.now() + this.tuning.pingTimeoutMs;
     this.redialer.client.makeUnaryRequest(probePath, identity, identity, Buffer.alloc(0), { deadline }, (error) => {
       // If this process was blocked, responses may be waiting to be read.
       setImmediate(() => {
         if (this.isClosed) return;
-        if (error?.code === status.DEADLINE_EXCEEDED && this.aliveAt < sentAt) this.reconnect();
+        if (error?.code === status.DEADLINE_EXCEEDED && this.bytes.total === total) this.reconnect();
         this.continueFrom(performance.now());
       });
     });

@@ -18,6 +18,8 @@ export interface Cancellable {
 export interface UnaryCall extends Cancellable {
   /** True once the response has begun to arrive. */
   readonly isArriving: boolean;
+  /** True while the call waits for its connection to be verified. The caller must then enforce the deadline. */
+  readonly isHeld?: boolean;
 }
 
 export interface ResponseStream<Res> extends Cancellable, AsyncIterable<Res> {
@@ -38,11 +40,8 @@ export interface DuplexStream<Req, Res> extends ResponseStream<Res> {
 export interface Transport {
   /** A value that identifies the connection that a new call would use, or undefined if it would need a new one. */
   readonly connection: unknown;
-  /**
-   * When a large response was last seen to be still arriving, by performance.now(), or 0. A wait for the member counts
-   * from then. The transport only looks when asked, so read this several times during the wait.
-   */
-  readonly receivingAt: number;
+  /** The bytes that all its connections have received. */
+  readonly bytesRead: number;
   /**
    * Sends a unary call with an already encoded request.
    * @param deadline Unix time in milliseconds.

@@ -1,4 +1,4 @@
-/** Tracks pending calls with one shared timer, which avoids a timer per call. */
+/** One timer for the pending calls and the selector, which avoids a timer per call. */
 import type { QuorateError } from '../../base/errors.js';
 
 export interface WaitingCall {
@@ -25,7 +25,7 @@ export class WaitingCalls {
 
   abortAll(error: QuorateError): void {
     for (const call of [...this.calls]) call.abort(error);
-    this.stop();
+    if (this.calls.size === 0) this.stop();
   }
 
   private sweep(): void {

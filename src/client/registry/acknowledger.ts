@@ -59,9 +59,8 @@ export class Acknowledger implements Feedback {
 
   /** Reports a clean shutdown. This is best effort, because members also expire subscribers that disappear. */
   leave(): void {
-    const request = procedure.method.request.encode({ subscriber: this.subscriber, leaving: true });
-    const deadline = Date.now() + this.connection.ring.tuning.closeMs;
-    this.endpoint?.sendFinal(procedure.method, request, this.connection.identity.metadata, deadline);
+    if (this.endpoint)
+      this.connection.sendFinal(procedure, { subscriber: this.subscriber, leaving: true }, this.endpoint);
     this.onLost();
   }
 
@@ -70,7 +69,7 @@ export class Acknowledger implements Feedback {
   }
 
   private sendSoon(): void {
-    if (this.mustSend) this.timer ??= setTimeout(this.send, this.connection.ring.tuning.acknowledgeMs).unref();
+    if (this.mustSend) this.timer ??= setTimeout(this.send, this.connection.tuning.acknowledgeMs).unref();
   }
 
   private readonly send = (): void => {
@@ -83,7 +82,7 @@ export class Acknowledger implements Feedback {
     this.connection.unary(procedure, request, {}, endpoint).then(
       (known) => this.onResponse(call, known ? appliedRevision : this.acknowledgedRevision),
       (error: unknown) => {
-        this.connection.ring.log.debug({ error: errorMessage(error) }, 'failed to send a watch acknowledgment');
+        this.connection.log.debug({ error: errorMessage(error) }, 'failed to send a watch acknowledgment');
         this.onResponse(call, this.acknowledgedRevision);
       },
     );

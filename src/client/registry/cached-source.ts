@@ -55,8 +55,8 @@ export class CachedSource implements ViewSource<RegistryEvent> {
   start(sink: WatchSink<RegistryEvent>): void {
     this.releaseFile = this.cache.retain(this.file);
     this.cached = this.file.load();
-    const { startup, ring } = this.connection;
-    if (this.cached) this.fallbackTimer = startup.waitForState(ring.tuning.startMs, () => this.onOutage(sink));
+    const { startup, tuning } = this.connection;
+    if (this.cached) this.fallbackTimer = startup.waitForState(tuning.startMs, () => this.onOutage(sink));
     this.source.start({ ...sink, onEvent: (event) => this.onEvent(event, sink) }, undefined);
   }
 
@@ -108,15 +108,11 @@ export class CachedSource implements ViewSource<RegistryEvent> {
   }
 
   private checkCache(): void {
-    const { ring } = this.connection;
-    const mismatch = this.cached && mismatchOf(this.cached, ring.origin);
+    const { endpoints, log } = this.connection;
+    const mismatch = this.cached && mismatchOf(this.cached, endpoints.origin);
     if (!mismatch) return;
     this.cached = undefined;
-    warnAboutCache(
-      ring.log,
-      { service: this.file.service, file: this.file.file },
-      `ignoring the cache file: ${mismatch}`,
-    );
+    warnAboutCache(log, { service: this.file.service, file: this.file.file }, `ignoring the cache file: ${mismatch}`);
   }
 
   private serveCache(sink: WatchSink<RegistryEvent>): void {
@@ -126,10 +122,10 @@ export class CachedSource implements ViewSource<RegistryEvent> {
     this.isCacheServed = true;
     const { revision, asOfMs, instances, settings } = this.cached;
     const staleMs = Math.max(1, Date.now() - asOfMs);
-    const { ring, startup } = this.connection;
+    const { log, startup } = this.connection;
     const { service, file } = this.file;
     warnAboutCache(
-      ring.log,
+      log,
       { service, file, staleMs, age: ageOf(this.cached), cause: startup.cause },
       'using cached instances',
     );
@@ -148,7 +144,7 @@ export class CachedSource implements ViewSource<RegistryEvent> {
     if (!this.isDirty || !this.last) return;
     this.isDirty = false;
     const { connection, settings } = this;
-    const content = { ...this.last, ...connection.ring.origin, instances: [...this.instances.values()], settings };
+    const content = { ...this.last, ...connection.endpoints.origin, instances: [...this.instances.values()], settings };
     connection.finishBeforeClose(this.file.save(content));
     this.saveTimer = setLongTimeout(() => this.save(), saveEveryMs).unref();
   }

@@ -68,7 +68,7 @@ export async function drain(
 ): Promise<Drained> {
   const { reason, lease, operator: operatorName, force, signal } = options;
   const request = { namespace, service, id, reason, lease, operatorName, force, requestId: connection.nextRequestId() };
-  const { hedgeAfterMs } = connection.ring.tuning;
+  const { hedgeAfterMs } = connection.tuning;
   // Send a waitMs of at least 1, because 0 selects the server's default.
   const waitMs = Math.max(1, Math.trunc(milliseconds(options.waitMs ?? defaultWaitMs, 'waitMs')));
   const timeoutMs = milliseconds(options.timeoutMs ?? connection.timeoutMs, 'timeoutMs');

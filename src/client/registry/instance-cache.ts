@@ -31,7 +31,7 @@ export class InstanceCache implements Closable {
   ) {}
 
   fileOf(service: string): InstanceFile {
-    return new InstanceFile(this.directory, service, this.connection.ring.log);
+    return new InstanceFile(this.directory, service, this.connection.log);
   }
 
   /** Keeps a file until the returned function is called. */
@@ -50,7 +50,7 @@ export class InstanceCache implements Closable {
   }
 
   private get idleMs(): number {
-    return this.connection.ring.tuning.serviceIdleMs;
+    return this.connection.tuning.serviceIdleMs;
   }
 
   private get settleMs(): number {
@@ -61,7 +61,7 @@ export class InstanceCache implements Closable {
     if (this.connection.closed) return;
     this.cancelTimer = afterUnref(ms, () => {
       step().catch((error: unknown) => {
-        this.connection.ring.log.debug({ error: errorMessage(error) }, 'failed to clean the cache directory');
+        this.connection.log.debug({ error: errorMessage(error) }, 'failed to clean the cache directory');
         this.schedule(this.idleMs, () => this.findUnused());
       });
     });
@@ -88,7 +88,7 @@ export class InstanceCache implements Closable {
     const { service } = file;
     if (this.views.has(service) || this.denied.has(service) || !(await this.isOld(file.file))) return false;
     const label = file.peek();
-    const isForeign = () => !label?.endpoints || mismatchOf(label, this.connection.ring.origin) !== undefined;
+    const isForeign = () => !label?.endpoints || mismatchOf(label, this.connection.endpoints.origin) !== undefined;
     if (isForeign()) return false;
     // The response may be the first one that names the cluster.
     if (await this.isEmpty(service)) return !isForeign();

@@ -76,7 +76,7 @@ export async function withOwnAddress<Data extends object>(
   options?: CallOptions,
 ): Promise<Data> {
   const limits = { timeoutMs: options?.timeoutMs ?? connection.timeoutMs, signal: options?.signal };
-  const finding = ownAddress(connection.ring.origin.endpoints);
+  const finding = ownAddress(connection.endpoints.origin.endpoints);
   const address = await waitFor(finding, limits, (ms) => `the members' names did not resolve within ${ms} ms`);
   return { ...data, address };
 }
@@ -126,7 +126,7 @@ export class Registration {
   private isReplaced = false;
   private closeFailure: unknown;
   private readonly stateListeners = new ChangeListeners<RegistrationOptions, RegistrationState>(
-    (options, state) => invokeMethod(this.connection.ring.log, options, 'onStateChange', state),
+    (options, state) => invokeMethod(this.connection.log, options, 'onStateChange', state),
     () => this.current,
   );
 
@@ -153,7 +153,7 @@ export class Registration {
 
   /** @internal Registers an instance that has no lease yet, and waits briefly for the result. */
   async start(): Promise<void> {
-    const { timeoutMs = this.connection.ring.tuning.startMs, signal } = this.options ?? {};
+    const { timeoutMs = this.connection.tuning.startMs, signal } = this.options ?? {};
     const onAbort = () => this.onStartFailed?.(cancelled('the registration was canceled', signal));
     const failed = new Promise<never>((_, reject) => {
       this.onStartFailed = reject;
@@ -301,7 +301,7 @@ export class Registration {
     this.ending = true;
     this.keepAlives.forget(this.leaseId);
     this.endPause?.();
-    const { log } = this.connection.ring;
+    const { log } = this.connection;
     const { namespace, service, id } = this.data;
     // Wait for a re-registration in flight, which could otherwise succeed after the deregistration.
     if (this.restoring !== undefined)
@@ -362,7 +362,7 @@ export class Registration {
       return;
     }
     this.warn('a registration could not be renewed within its TTL and may have expired', { error: error.message });
-    void invokeMethod(this.connection.ring.log, this.options, 'onError', error);
+    void invokeMethod(this.connection.log, this.options, 'onError', error);
     // Leases do not expire in an outage, but they do in a cluster that rejects this client.
     const isOutage = isUnavailable(error) || error.code === Code.UNAVAILABLE;
     if (!isOutage && !this.ending && this.current !== 'lost') this.setState('lost');
@@ -374,7 +374,7 @@ export class Registration {
     { error, isHandled = false, code = lostCode }: { error?: string; isHandled?: boolean; code?: WarningCode } = {},
   ): void {
     const { namespace, service, id } = this.data;
-    warn(this.connection.ring.log, {
+    warn(this.connection.log, {
       code,
       message,
       fields: { namespace, service, id, ...(error !== undefined && { error }) },
@@ -405,11 +405,11 @@ export class Registration {
     this.connection.consumer.onClosed(this);
     this.onClosed();
     this.setState('closed');
-    void invokeMethod(this.connection.ring.log, this.options, 'onReplaced');
+    void invokeMethod(this.connection.log, this.options, 'onReplaced');
   }
 
   private async restore(): Promise<void> {
-    const backoff = new Backoff(retryStartMs, retryCapMs, this.connection.ring.random);
+    const backoff = new Backoff(retryStartMs, retryCapMs, this.connection.random);
     const isFirst = this.leaseId === '';
     let granted: Grant | undefined;
     let sent: InstanceData | undefined;
@@ -451,7 +451,7 @@ export class Registration {
           isHandled: reasons.has(reasonOf(error)),
         });
         if (error instanceof Error && !reasons.has(reasonOf(error)))
-          void invokeMethod(this.connection.ring.log, this.options, 'onError', error);
+          void invokeMethod(this.connection.log, this.options, 'onError', error);
         reasons.add(reasonOf(error));
         await this.pause(backoff.next());
       }

@@ -174,7 +174,7 @@ export class RegistryClient {
 
   /** @internal Created by `connect()`. */
   constructor(private readonly connection: Connection) {
-    this.addressWarnings = new AddressWarnings(connection.ring.log, connection.ring.origin.endpoints ?? []);
+    this.addressWarnings = new AddressWarnings(connection.log, connection.endpoints.origin.endpoints ?? []);
     this.keepAlives = new KeepAlives(connection);
     this.streams = new StreamPool(connection, () => this.nextSubscriber());
     this.cache = connection.cacheDir === undefined ? undefined : new InstanceCache(connection.cacheDir, connection);
@@ -216,7 +216,7 @@ export class RegistryClient {
       shared: options?.shared,
       requestId: this.connection.nextRequestId(),
     };
-    warnAboutChecks(this.connection.ring.log, instance.checks);
+    warnAboutChecks(this.connection.log, instance.checks);
     this.addressWarnings.check(instance);
     return this.connection.unary(procedures.register, request, options);
   }
@@ -305,7 +305,7 @@ export class RegistryClient {
       comment: options?.comment,
       requestId: this.connection.nextRequestId(),
     };
-    warnAboutSettings(this.connection.ring.log, settings);
+    warnAboutSettings(this.connection.log, settings);
     return this.connection.unary(procedures.putService, request, options);
   }
 
@@ -354,7 +354,7 @@ export class RegistryClient {
   watch(options: RegistryWatchOptions): Watch<RegistryEvent> {
     if (Object(options).service !== undefined && options.services == null)
       warnAboutUsage(
-        this.connection.ring.log,
+        this.connection.log,
         'registry.watch() ignores "service", and watches all services of the namespace; use { services: [name] }',
       );
     return new Watch(registryFollower(this.connection, options, options.subscriber), options);
@@ -367,7 +367,7 @@ export class RegistryClient {
 
   /** The interval for polling service settings, in milliseconds. @internal */
   get settingsMs(): number {
-    return this.connection.ring.tuning.settingsMs;
+    return this.connection.tuning.settingsMs;
   }
 
   /** Why the cluster has not served this client. @internal */
@@ -377,12 +377,12 @@ export class RegistryClient {
 
   /** See Tuning. @internal */
   get healingMs(): number {
-    return this.connection.ring.tuning.healingMs;
+    return this.connection.tuning.healingMs;
   }
 
   /** See Tuning. @internal */
   get serviceIdleMs(): number {
-    return this.connection.ring.tuning.serviceIdleMs;
+    return this.connection.tuning.serviceIdleMs;
   }
 
   /**
@@ -393,7 +393,7 @@ export class RegistryClient {
    * view.onChange(() => console.log(`${view.current.size} instances`));
    */
   view(namespace: string, service: string, options?: RegistryViewOptions): RegistryView {
-    const { ring, startup } = this.connection;
+    const { log, tuning, startup } = this.connection;
     const allowStale = flag(options?.allowStale ?? true, 'allowStale');
     const open = (onSettings: RegistryViewOptions['onSettings']) =>
       new FirstList(this.sourceOf(namespace, service, { ...options, allowStale, onSettings }), startup);
@@ -401,7 +401,7 @@ export class RegistryClient {
       this.cache && allowStale && options?.selector === undefined
         ? new CachedSource(open, this.cache, `${namespace}/${service}`, this.connection, options?.onSettings)
         : open(options?.onSettings);
-    return new LiveView(source, registryViewModel, ring.log, options?.signal, ring.tuning.watchQuietMs);
+    return new LiveView(source, registryViewModel, log, options?.signal, tuning.watchQuietMs);
   }
 
   /** The options apply to a whole stream, so only views with the defaults share one. */

@@ -41,7 +41,7 @@ export class StreamPool implements WatchHost, StreamOwner, Closable {
     readonly connection: Connection,
     readonly nextSubscriber: () => string,
   ) {
-    const { tuning, random } = connection.ring;
+    const { tuning, random } = connection;
     this.backoff = new Backoff(firstPause * tuning.mergeMs, longestPause * tuning.mergeMs, random);
   }
 
@@ -93,7 +93,7 @@ export class StreamPool implements WatchHost, StreamOwner, Closable {
       this.pause();
     } else if (error && stream.isShared) {
       this.pause();
-      this.connection.ring.log.debug({ reason: error.reason }, 'splitting a shared watch');
+      this.connection.log.debug({ reason: error.reason }, 'splitting a shared watch');
       for (const watch of stream.watches) this.open(new SharedStream(this, stream.namespace, [watch], [stream]));
     } else {
       for (const watch of stream.watches) {
@@ -133,7 +133,7 @@ export class StreamPool implements WatchHost, StreamOwner, Closable {
 
   private mergeLater(): void {
     if (this.connection.closed) return;
-    this.timer ??= setTimeout(() => this.merge(), this.connection.ring.tuning.mergeMs).unref();
+    this.timer ??= setTimeout(() => this.merge(), this.connection.tuning.mergeMs).unref();
   }
 
   /** Idle streams soon have equal revisions, because a member sends the progress of one connection together. */

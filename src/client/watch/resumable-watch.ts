@@ -3,18 +3,17 @@
  * skipped or repeated.
  */
 
-import { setLongTimeout, type Timer } from '../../base/async/timers.js';
 import { QuorateError } from '../../base/errors.js';
+import type { SentMetadata } from '../../net/grpc/call-headers.js';
 import type { Progress, ResponseHeader } from '../../wire/proto/gen/quorate.js';
 import type { Method } from '../../wire/proto/schema.js';
-import { StreamLogin } from '../auth/stream-login.js';
-import type { Backoff } from '../connection/backoff.js';
 import type { Closable, Connection } from '../connection/connection.js';
 import type { Endpoint } from '../connection/endpoint.js';
-import type { Movable } from '../connection/rebalancer.js';
 import { encodeRequest } from '../connection/request.js';
+import { type Expectation, ResilientStream, type Retry, type StreamOwner } from '../connection/resilient-stream.js';
+import type { Subchannel } from '../connection/subchannel.js';
 import type { Cancellable, ResponseStream } from '../connection/transport.js';
-import { type Failure, failureOf, isDenied } from '../errors.js';
+import type { Failure } from '../errors.js';
 import { warn } from '../warnings.js';
 import type { ProgressEvent, SnapshotEvent } from './events.js';
 
@@ -123,17 +122,13 @@ export interface WatchProtocol<Req extends object, Res extends WatchResponse, It
 /** How long a view holds back a first list that is stale (registry/first-list.ts). */
 export const staleWaitMs = 1_000;
 
-/** Just under two of the watchdog's intervals, which are a quarter of `watchQuietMs`. */
-const searchingFactor = 0.45;
-
 export class ResumableWatch<Req extends object, Res extends WatchResponse, Item, Changes extends ChangesEvent>
-  implements WatchSource<WatchEvent<Item, Changes>>, Movable
+  implements WatchSource<WatchEvent<Item, Changes>>, StreamOwner<Res, ResponseStream<Res>>
 {
+  readonly what = 'a watch';
+  readonly overlapMs: number | undefined;
+  private readonly resilient: ResilientStream<Res, ResponseStream<Res>>;
   private sink: WatchSink<WatchEvent<Item, Changes>> | undefined;
-  private endpoint: Endpoint;
-  private stream: ResponseStream<Res> | undefined;
-  /** The stream on the member that the watch has just moved away from. Its messages are ignored. */
-  private previous: { readonly endpoint: Endpoint; readonly stream: Cancellable; readonly timer: Timer } | undefined;
   /** The last delivered revision, or undefined if a snapshot is needed. */
   private revision: number | undefined;
   /** True once a snapshot or change has been received. */
@@ -153,26 +148,17 @@ export class ResumableWatch<Req extends object, Res extends WatchResponse, Item,
   private firstSnapshotAt = 0;
   private paused = false;
   private lastMessageAt = 0;
-  private openedAt = 0;
-  /** The number of stream failures since the last delivered event. */
-  private failures = 0;
   /** The last failure since a member with a quorum served the watch, and the time of the first. */
   private outage: { readonly error: QuorateError; readonly since: number } | undefined;
   /** True if the watch was rejected since then, which explains more than the failures of other members. */
   private isRejected = false;
   private hasDelivered = false;
-  /** The number of consecutive failovers from members that had lost contact with the leader. */
-  private staleFailovers = 0;
   /** When members first reported that the resume revision is in the future. */
   private aheadSince: number | undefined;
   /** The latest delivered revision that a drain may be waiting for, or 0 if all such revisions are acknowledged. */
   private awaited = 0;
   private driftCount = 0;
-  private readonly backoff: Backoff;
-  private readonly login: StreamLogin;
   private readonly clientHandle: Closable = { close: () => this.end(undefined) };
-  private reopening: Timer | undefined;
-  private watchdog: NodeJS.Timeout | undefined;
   /** Warns if the watch does not start. */
   private starting: Cancellable | undefined;
 
@@ -183,9 +169,8 @@ export class ResumableWatch<Req extends object, Res extends WatchResponse, Item,
   ) {
     // Encode once now, so that a type error is thrown to the caller instead of ending the watch later.
     encodeRequest(protocol.method.request, protocol.request(undefined));
-    this.endpoint = connection.ring.preferred;
-    this.backoff = connection.ring.backoff();
-    this.login = new StreamLogin(connection);
+    this.overlapMs = protocol.feedback?.overlapMs;
+    this.resilient = new ResilientStream(connection, this);
   }
 
   get drifts(): number {
@@ -193,16 +178,17 @@ export class ResumableWatch<Req extends object, Res extends WatchResponse, Item,
   }
 
   get checkpoint(): Checkpoint {
-    return { endpoint: this.endpoint, revision: this.revision, origin: this.origin, hasStarted: this.hasStarted };
+    const { resilient, revision, origin, hasStarted } = this;
+    return { endpoint: resilient.endpoint, revision, origin, hasStarted };
   }
 
   /** True while a member serves the watch, and no snapshot is outstanding. */
   get isLive(): boolean {
-    return this.stream !== undefined && this.isOriginConfirmed && this.revision !== undefined && !this.parts;
+    return this.resilient.stream !== undefined && this.isOriginConfirmed && this.revision !== undefined && !this.parts;
   }
 
   start(sink: WatchSink<WatchEvent<Item, Changes>>, afterRevision: number | undefined): void {
-    const endpoint = this.connection.ring.preferred;
+    const endpoint = this.connection.selector.current;
     this.startAt(sink, { endpoint, revision: afterRevision, origin: undefined, hasStarted: false });
   }
 
@@ -211,16 +197,9 @@ export class ResumableWatch<Req extends object, Res extends WatchResponse, Item,
       sink.onEnd(new QuorateError('CANCELLED', 'the client is closed'));
       return;
     }
-    this.sink = sink;
-    this.connection.rebalancer.add(this);
-    this.endpoint = endpoint;
-    this.revision = revision;
-    this.origin = origin;
-    this.hasStarted = hasStarted;
-    // The timer is unref'd because the stream keeps the process alive.
-    this.watchdog = setInterval(() => this.onWatchdog(), this.connection.ring.tuning.watchQuietMs / 4).unref();
+    [this.sink, this.revision, this.origin, this.hasStarted] = [sink, revision, origin, hasStarted];
     if (!hasStarted && !sink.reportsStalls) this.starting = this.connection.stalls.expectResponse(this);
-    this.open();
+    this.resilient.open(endpoint);
   }
 
   /** Why the members do not serve the watch, unless they cannot be reached, which the client's startup summarizes. */
@@ -231,18 +210,19 @@ export class ResumableWatch<Req extends object, Res extends WatchResponse, Item,
 
   /** True while the watch's first snapshot may be arriving. */
   get isAtWork(): boolean {
-    return this.stream !== undefined && this.endpoint.isReceiving(this.connection.ring.tuning.watchQuietMs / 2);
+    return this.resilient.stream !== undefined && this.resilient.endpoint.isCongested;
   }
 
   pause(): void {
     this.paused = true;
-    this.stream?.pause();
+    this.resilient.stream?.pause();
   }
 
   resume(): void {
     this.paused = false;
     this.lastMessageAt = performance.now();
-    this.stream?.resume();
+    this.resilient.stream?.resume();
+    this.resilient.expect();
   }
 
   acknowledge(revision: number): void {
@@ -253,104 +233,60 @@ export class ResumableWatch<Req extends object, Res extends WatchResponse, Item,
 
   /** Reopens the stream because the request has changed. */
   renew(): void {
-    if (!this.stream) return;
-    this.drop();
-    this.open();
-  }
-
-  onReconnected(endpoint: Endpoint): void {
-    if (endpoint === this.endpoint) this.renew();
-  }
-
-  moveTo(endpoint: Endpoint): void {
-    const { stream, endpoint: from } = this;
-    if (endpoint === from) return;
-    this.endpoint = endpoint;
-    if (!stream) return;
-    const overlapMs = this.protocol.feedback?.overlapMs;
-    if (overlapMs !== undefined) {
-      this.dropPrevious();
-      this.previous = { endpoint: from, stream, timer: setLongTimeout(() => this.dropPrevious(), overlapMs) };
-      this.stream = undefined;
-    }
-    this.drop();
-    this.open();
+    if (this.resilient.stream) this.resilient.reopen();
   }
 
   close(): void {
     this.sink = undefined;
-    clearInterval(this.watchdog);
     this.starting?.cancel();
     this.starting = undefined;
-    this.reopening?.cancel();
-    this.login.reset();
-    this.protocol.feedback?.leave(this.previous?.endpoint);
-    this.dropPrevious();
-    this.connection.rebalancer.delete(this);
+    this.protocol.feedback?.leave(this.resilient.previous?.endpoint);
+    this.resilient.close();
     this.connection.stalls.onClosed(this);
-    this.drop();
     this.connection.release(this.clientHandle);
   }
 
-  private open(): void {
-    const { protocol } = this;
-    const metadata = this.login.metadata((failure) => this.afterLogin(failure));
-    if (!metadata) return;
-    const request = { ...protocol.request(this.revision), progressMs: this.connection.ring.tuning.progressMs };
-    const stream = this.endpoint.transport.serverStream(protocol.method, request, metadata);
-    this.stream = stream;
+  open(subchannel: Subchannel, metadata: SentMetadata): ResponseStream<Res> {
+    const request = { ...this.protocol.request(this.revision), progressMs: this.connection.tuning.progressMs };
+    return subchannel.serverStream(this.protocol.method, request, metadata);
+  }
+
+  onOpened(stream: ResponseStream<Res>): void {
     this.isOriginConfirmed = false;
     this.wasFresh = false;
-    this.openedAt = performance.now();
-    this.lastMessageAt = this.openedAt;
-    // Keep the listeners after the stream is dropped, because a canceled stream still emits an error.
-    stream.on('data', (response: Res) => {
-      if (this.stream === stream) this.onResponse(response);
-    });
-    stream.on('error', (error) => {
-      if (this.stream === stream) this.onFailure(failureOf(error, this.endpoint.address));
-    });
-    stream.on('end', () => {
-      if (this.stream === stream) this.failOver('the stream ended', false);
-    });
-    this.protocol.feedback?.onOpened(this.endpoint, this.revision);
+    this.lastMessageAt = performance.now();
+    this.protocol.feedback?.onOpened(this.resilient.endpoint, this.revision);
     if (this.paused) stream.pause();
   }
 
-  private afterLogin(failure: Failure | undefined): void {
-    // The login may have found the first member to be down.
-    if (this.openedAt === 0 && !this.hasStarted) this.endpoint = this.connection.ring.preferred;
-    if (!failure) this.open();
-    else if (failure.retry === 'never') this.waitOrEnd(failure.error);
-    else {
-      this.noteOutage(failure.error);
-      this.reopening = setLongTimeout(() => this.open(), this.backoff.next(failure.retryAfterMs));
-    }
-  }
-
-  private drop(): void {
-    const { stream } = this;
+  onLost(): void {
     this.protocol.feedback?.onLost();
-    this.stream = undefined;
     this.parts = undefined;
-    stream?.cancel();
   }
 
-  private dropPrevious(): void {
-    this.previous?.timer.cancel();
-    this.previous?.stream.cancel();
-    this.previous = undefined;
+  expectation(): Expectation | undefined {
+    const { tuning, endpoints } = this.connection;
+    // The first request to a service waits only so long, and the one member that is up may be the last one tried.
+    const isSearching = this.protocol.allowsStale && !this.origin && this.resilient.failures < endpoints.size - 1;
+    const timeoutMs = tuning.watchQuietMs / (isSearching ? 2 : 1);
+    return this.paused ? undefined : { since: this.lastMessageAt, timeoutMs };
   }
 
-  private onResponse(response: Res): void {
+  /** A list should start from the freshest member, whereas a running watch waits for an election to end. */
+  ageOf({ header, snapshot, progress }: Res): number | undefined {
+    const ageMs = progress?.leaderContactAgeMs ?? 0;
+    if (ageMs > this.connection.tuning.leaderContactLimitMs) return ageMs;
+    return snapshot ? header?.staleMs : undefined;
+  }
+
+  onResponse(response: Res): void {
     this.lastMessageAt = performance.now();
-    this.login.reset();
-    this.connection.ring.hear(response, this.endpoint);
     this.staleMs = response.header?.staleMs ?? 0;
     if (this.staleMs > 0 && this.wasFresh) this.sink?.onOutdated?.(this.staleMs);
     this.wasFresh = this.staleMs === 0;
     if (response.header && this.staleMs > 0 && this.isFromElsewhere(response.header)) {
-      this.failOver('the member has no quorum, and belongs to another cluster or era', true);
+      const error = new QuorateError('UNREACHABLE', 'the member has no quorum, and belongs to another cluster or era');
+      this.resilient.fail({ error, retry: 'later' }, false);
       return;
     }
     this.protocol.onResponse?.(response);
@@ -358,8 +294,7 @@ export class ResumableWatch<Req extends object, Res extends WatchResponse, Item,
       this.askForSnapshot();
       return;
     }
-    if (this.staleMs > 0) this.connection.startup.onStale(this.endpoint);
-    else if (response.header) this.connection.startup.onServed();
+    if (response.header && this.staleMs === 0) this.connection.startup.onServed();
     const revision = response.header?.revision ?? 0;
     const { changes, snapshot, progress, checksum } = response;
     if (changes) this.onChanges(revision, changes, checksum);
@@ -403,7 +338,8 @@ export class ResumableWatch<Req extends object, Res extends WatchResponse, Item,
     this.partsRevision = revision;
     if (snapshot.more) return;
     if (this.revision !== undefined && revision < this.revision) {
-      this.onAhead(new QuorateError('REVISION_IN_FUTURE', `the member is at revision ${revision}`));
+      const error = new QuorateError('REVISION_IN_FUTURE', `the member is at revision ${revision}`);
+      this.resilient.fail({ error, retry: 'never' });
       return;
     }
     const items = this.parts;
@@ -421,11 +357,6 @@ export class ResumableWatch<Req extends object, Res extends WatchResponse, Item,
       this.protocol.sum?.forget();
     }
     this.deliver(revision, { kind: 'snapshot', revision, resync, items });
-    // Another member may be fresher. The watch resumes there after this revision, so it never goes back.
-    if (this.staleMs > 0 && this.stream && this.staleFailovers < this.connection.ring.size - 1) {
-      this.staleFailovers++;
-      this.failOver(new QuorateError('NO_QUORUM', `the member has had no quorum for ${this.staleMs} ms`), false);
-    }
   }
 
   private onChanges(revision: number, changes: NonNullable<Res['changes']>, checksum: number | undefined): void {
@@ -449,32 +380,17 @@ export class ResumableWatch<Req extends object, Res extends WatchResponse, Item,
 
   private askForSnapshot(): void {
     this.revision = undefined;
-    this.drop();
-    this.open();
+    this.resilient.reopen();
   }
 
   private onDrift(revision: number, text: string): void {
     this.driftCount++;
-    const { address } = this.endpoint;
+    const { address } = this.resilient.endpoint;
     const fields = { revision, member: address, drifts: this.driftCount };
-    warn(this.connection.ring.log, { code: 'QUORATE_RESYNC', level: 'error', message: text, fields, key: text });
+    warn(this.connection.log, { code: 'QUORATE_RESYNC', level: 'error', message: text, fields, key: text });
   }
 
   private onProgress(revision: number, leaderContactAgeMs: number, checksum: number | undefined): void {
-    const { ring } = this.connection;
-    const limit = ring.tuning.leaderContactLimitMs;
-    if (leaderContactAgeMs > limit) this.connection.reconnector.onCutOff(this.endpoint);
-    if (leaderContactAgeMs > limit && ring.size > 1) {
-      // If every member has lost the leader, stay on each for a while instead of cycling through them rapidly.
-      if (this.staleFailovers < ring.size - 1 || performance.now() - this.openedAt > limit) {
-        this.staleFailovers++;
-        const message = `the member has not heard from the leader for ${leaderContactAgeMs} ms`;
-        this.failOver(new QuorateError('NO_QUORUM', message), false);
-        return;
-      }
-    } else {
-      this.staleFailovers = 0;
-    }
     if (this.revision === undefined || this.parts) return;
     if (revision >= this.revision && this.differs(checksum)) {
       this.resync(revision);
@@ -487,8 +403,7 @@ export class ResumableWatch<Req extends object, Res extends WatchResponse, Item,
 
   private deliver(revision: number, event: WatchEvent<Item, Changes>): void {
     this.revision = revision;
-    this.failures = 0;
-    this.backoff.reset();
+    this.resilient.onProgress();
     this.aheadSince = undefined;
     if (!isProgress(event) && this.protocol.isAwaited?.(event)) this.awaited = revision;
     const aged = this.staleMs > 0 ? { ...event, staleMs: this.staleMs } : event;
@@ -496,7 +411,8 @@ export class ResumableWatch<Req extends object, Res extends WatchResponse, Item,
     this.starting = undefined;
     this.hasDelivered = true;
     this.isRejected = false;
-    if (this.staleMs > 0) this.noteOutage(new QuorateError('NO_QUORUM', `${this.endpoint.address} has no quorum`));
+    const { address } = this.resilient.endpoint;
+    if (this.staleMs > 0) this.noteOutage(new QuorateError('NO_QUORUM', `${address} has no quorum`));
     else if (this.outage) {
       this.outage = undefined;
       this.connection.stalls.onRecovered(this);
@@ -504,117 +420,58 @@ export class ResumableWatch<Req extends object, Res extends WatchResponse, Item,
     this.sink?.onEvent(aged);
   }
 
-  private onDenial(error: QuorateError): void {
-    this.drop();
-    if (!this.login.renew(error)) this.waitOrEnd(error);
-    else if (this.login.shouldFailOver) this.failOver(error, false);
-    else this.open();
-  }
-
   /**
    * Retries after a rejection if the sink wants to. Credentials, permissions, proxies and members all change while a
    * program runs, so the only final error is one in the name that the program itself has chosen.
    */
-  private waitOrEnd(rejection: QuorateError): void {
-    if (rejection.reason === 'INVALID_NAME' || !this.sink?.retriesAfter?.(rejection)) {
-      this.end(rejection);
-      return;
-    }
-    const { ring } = this.connection;
-    this.drop();
-    this.login.reset();
-    this.noteOutage(rejection);
-    this.isRejected = true;
-    // Switch members, because this one may be partitioned and never learn of new credentials or permissions.
-    this.endpoint = ring.after(this.endpoint);
-    this.reopening = setLongTimeout(() => this.open(), this.backoff.next(ring.tuning.deniedMs));
-    this.stall(rejection);
-  }
-
-  private onFailure(failure: Failure): void {
-    const { error, retry } = failure;
-    const { startup, ring } = this.connection;
-    if (retry === 'elsewhere') startup.onFailure(this.endpoint, error);
-    if (isDenied(failure)) this.onDenial(error);
-    else if (error.reason === 'REVISION_IN_FUTURE') this.onAhead(error);
-    else if (error.reason === 'CONNECTION_REJECTED' && this.failures >= ring.size - 1) this.waitOrEnd(error);
+  onFailure({ error }: Failure, suggested: Retry): Retry {
+    const { reason } = error;
+    const { sink } = this;
+    const isAhead = reason === 'REVISION_IN_FUTURE';
     // A running watch outlasts a full quota, which may still count the watch's own previous stream.
-    else if (error.reason === 'QUOTA_EXCEEDED' && this.hasStarted) this.failOver(error, true);
-    else if (retry !== 'never' || error.reason === 'CANCELLED' || error.reason === 'DEADLINE_EXCEEDED')
-      this.failOver(error, retry === 'later');
-    else this.waitOrEnd(error);
+    const retry = isAhead ? 'elsewhere' : reason === 'QUOTA_EXCEEDED' && this.hasStarted ? 'later' : suggested;
+    if (retry === 'now') return retry;
+    if (retry === 'rejected') {
+      if (reason === 'INVALID_NAME' || !sink?.retriesAfter?.(error)) this.end(error);
+      else this.noteOutage(error, true);
+    } else if (sink?.failsOver?.() === false) this.end(undefined);
+    else if (isAhead && !this.catchUp()) this.end(error);
+    else this.noteOutage(reason === 'DEADLINE_EXCEEDED' ? new QuorateError('UNREACHABLE', error.message) : error);
+    return retry;
   }
 
   /**
-   * Handles a member that has not reached the watch's revision. Usually the member is lagging and another one can serve
-   * the watch. If all members keep reporting this, either the caller passed a revision that does not exist, or the
-   * cluster has lost data and the watch needs a new snapshot.
+   * Handles a member that has not reached the watch's revision. Usually it is lagging, and another one can serve the watch.
+   * If all members keep reporting this, the cluster has lost data and the watch needs a new snapshot. Returns false if the
+   * caller has passed a revision that does not exist.
    */
-  private onAhead(error: QuorateError): void {
+  private catchUp(): boolean {
     const now = performance.now();
     this.aheadSince ??= now;
-    const { ring } = this.connection;
-    if (now - this.aheadSince > ring.tuning.aheadLimitMs && this.failures >= ring.size) {
-      if (!this.hasStarted) {
-        this.end(error);
-        return;
-      }
-      const message = 'no member has reached the revision of a watch; restarting it with a snapshot';
-      warn(ring.log, { code: 'QUORATE_RESYNC', message, fields: { revision: this.revision }, key: message });
-      this.revision = undefined;
-    }
-    this.failOver(error, false);
+    const { tuning, log } = this.connection;
+    if (now - this.aheadSince <= tuning.aheadLimitMs || !this.resilient.hasTriedAll) return true;
+    if (!this.hasStarted) return false;
+    const message = 'no member has reached the revision of a watch; restarting it with a snapshot';
+    warn(log, { code: 'QUORATE_RESYNC', message, fields: { revision: this.revision }, key: message });
+    this.revision = undefined;
+    return true;
   }
 
-  private onWatchdog(): void {
-    if (this.paused) return;
-    const { tuning, size } = this.connection.ring;
-    const { outage } = this;
-    // `starting` reports a watch that has not started yet.
-    const isRunning = this.hasStarted || this.hasDelivered;
-    if (outage && isRunning && !this.isRejected && performance.now() - outage.since > tuning.watchQuietMs)
-      this.stall(outage.error);
-    if (!this.stream) return;
-    // The first request to a service waits only so long, and the one member that is up may be the last in the ring.
-    const isSearching = this.protocol.allowsStale && !this.origin && this.failures < size - 1;
-    const quietMs = tuning.watchQuietMs * (isSearching ? searchingFactor : 1);
-    if (this.endpoint.isReceiving(quietMs) || performance.now() - this.lastMessageAt <= quietMs) return;
-    this.connection.startup.onFailure(this.endpoint, undefined);
-    this.failOver('the member stopped sending on a watch', false);
-  }
-
-  private noteOutage(error: QuorateError): void {
-    this.outage = { error, since: this.outage?.since ?? performance.now() };
-  }
-
-  private stall(error: QuorateError): void {
+  /** Reports a rejection at once, and other failures once they last. `starting` reports a watch that has not started. */
+  private noteOutage(error: QuorateError, isRejection = false): void {
+    const now = performance.now();
+    this.outage = { error, since: this.outage?.since ?? now };
+    const isLasting =
+      (this.hasStarted || this.hasDelivered) && now - this.outage.since > this.connection.tuning.watchQuietMs;
+    this.isRejected ||= isRejection;
+    if (!isRejection && (this.isRejected || !isLasting)) return;
     if (this.sink && !this.sink.reportsStalls) this.connection.stalls.add(this, error);
     this.sink?.onStall?.(error);
   }
 
-  private failOver(cause: QuorateError | string, later: boolean): void {
-    const error = typeof cause === 'string' ? new QuorateError('UNREACHABLE', cause) : cause;
-    const reason = error.message;
-    this.drop();
-    this.noteOutage(error);
-    if (this.sink?.failsOver?.() === false) {
-      this.end(undefined);
-      return;
-    }
-    const { ring } = this.connection;
-    ring.log.debug({ from: this.endpoint.address, why: reason }, 'reconnecting a watch');
-    const wasSilent = error.reason === 'UNREACHABLE' && performance.now() - this.lastMessageAt > ring.tuning.progressMs;
-    if (wasSilent) ring.disconnectQuiet(this.endpoint);
-    this.endpoint = ring.failOver(this.endpoint, reason);
-    this.failures++;
-    if (this.failures < ring.size && !later) this.open();
-    // This timer keeps the process alive, because a caller is waiting for events and no stream is open.
-    else this.reopening = setLongTimeout(() => this.open(), this.backoff.next());
-  }
-
   private end(error: QuorateError | undefined): void {
     const { sink } = this;
-    if (error && this.protocol.isContinued) this.drop();
+    if (error && this.protocol.isContinued) this.onLost();
     this.close();
     sink?.onEnd(error);
   }

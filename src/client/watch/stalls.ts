@@ -42,7 +42,7 @@ export class Stalls {
   /** The waits that have lasted too long. */
   private readonly overdue = new Set<Cancellable>();
 
-  constructor(private readonly connection: Pick<Connection, 'ring' | 'startup' | 'closed'>) {}
+  constructor(private readonly connection: Pick<Connection, 'endpoints' | 'log' | 'tuning' | 'startup' | 'closed'>) {}
 
   /** Reports a cause once, however many watches it stops. */
   add(watch: object, error: QuorateError): void {
@@ -53,7 +53,7 @@ export class Stalls {
     const isKnown = reason !== 'PERMISSION_DENIED' && [...this.reasons.values()].some((each) => each.has(reason));
     this.reasons.set(watch, own.add(reason));
     if (isKnown) return;
-    warn(this.connection.ring.log, {
+    warn(this.connection.log, {
       code: 'QUORATE_STALLED',
       level: isUnavailable(error) ? 'warn' : 'error',
       message: 'not receiving updates; keeping the last state and retrying',
@@ -74,7 +74,7 @@ export class Stalls {
       if (this.connection.closed) return;
       if (this.overdue.size === 0 && this.reasons.size === 0) this.warnAboutWait(state.lastError);
       this.overdue.add(wait);
-    }, this.connection.ring.tuning.watchQuietMs / 4).unref();
+    }, this.connection.tuning.watchQuietMs / 4).unref();
     const wait = {
       cancel: () => {
         clearInterval(timer);
@@ -85,8 +85,7 @@ export class Stalls {
   }
 
   onRecovered(watch: object): void {
-    if (this.reasons.delete(watch) && this.reasons.size === 0)
-      this.connection.ring.log.info({}, 'receiving updates again');
+    if (this.reasons.delete(watch) && this.reasons.size === 0) this.connection.log.info({}, 'receiving updates again');
   }
 
   onClosed(watch: object): void {
@@ -94,9 +93,9 @@ export class Stalls {
   }
 
   private warnAboutWait(error: QuorateError | undefined): void {
-    const { ring, startup } = this.connection;
-    const endpoints = ring.origin.endpoints?.join(', ');
-    warn(ring.log, {
+    const { log, startup } = this.connection;
+    const endpoints = this.connection.endpoints.origin.endpoints?.join(', ');
+    warn(log, {
       code: 'QUORATE_WAITING',
       message: `still waiting for the cluster at ${endpoints}; check the endpoints, and that a quorum is running`,
       fields: { cause: error?.message ?? startup.cause },

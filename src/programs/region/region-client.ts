@@ -45,7 +45,7 @@ export async function awaitConsumers(
 ): Promise<Drained> {
   const { namespace, service, statusChangedAtMs: sinceMs, revision } = instance;
   const wait = (waitMs: number) => {
-    const hedgeAfterMs = waitMs + connection.ring.tuning.hedgeAfterMs;
+    const hedgeAfterMs = waitMs + connection.tuning.hedgeAfterMs;
     const procedure = { method: regionService.awaitDrain, convert: drainedOf, hedgeAfterMs };
     const options = { signal, timeoutMs: waitMs + connection.timeoutMs };
     return connection.unary(procedure, { namespace, service, sinceMs, revision, waitMs }, options);

@@ -130,7 +130,7 @@ export class Sync {
   ) {
     this.source = new ConfigSource(connection, options.scope, { isBound: true, consumer: options.consumer });
     const warn = (message: string) => options.report('trouble', message);
-    this.cache = new SyncCache(options.directory, () => connection.ring.origin, warn);
+    this.cache = new SyncCache(options.directory, () => connection.endpoints.origin, warn);
     this.secrets = new SecretFiles(connection, options, warn);
     if (this.secrets.references) this.secrets.references.onChange = () => this.schedule();
     this.firstResult = new Promise((resolve) => {

@@ -5,7 +5,7 @@
 import { connect, isIP, type LookupFunction, type Socket } from 'node:net';
 import { connect as connectTls, type SecureContext } from 'node:tls';
 import { limits } from '../../base/limits.js';
-import { DownloadMeter } from '../../client/connection/download-meter.js';
+import { ByteCounter } from '../../client/connection/byte-counter.js';
 import type { Arrange } from '../../client/connection/name-addresses.js';
 import { hostOf, secureContext, type TlsOptions } from '../../client/connection/tls.js';
 import type { OpenTransport } from '../../client/connection/transport.js';
@@ -25,7 +25,7 @@ export function openChannel(
   tuning: Timings,
   messageBytes: number,
   arrange?: Arrange,
-  meter?: DownloadMeter,
+  bytes = new ByteCounter(),
 ): Channel {
   // Fail now if the options are invalid.
   secureContext(tls);
@@ -33,11 +33,7 @@ export function openChannel(
   return new Channel({
     authority: address,
     isEncrypted: tls !== undefined,
-    dial: () => {
-      const socket = dial(address, secureContext(tls), lookup);
-      meter?.add(socket);
-      return socket;
-    },
+    dial: () => bytes.add(dial(address, secureContext(tls), lookup)),
     messageBytes,
     windowBytes: limits.clientWindowBytes,
     ...defaultDialTiming,
@@ -54,24 +50,24 @@ export function openChannel(
 }
 
 export const lightTransport: OpenTransport = (address, tls, tuning, arrange) => {
-  const meter = new DownloadMeter();
-  const channel = openChannel(address, tls, tuning, limits.clientMessageBytes, arrange, meter);
+  const bytes = new ByteCounter();
+  const channel = openChannel(address, tls, tuning, limits.clientMessageBytes, arrange, bytes);
   return {
     get connection() {
       return channel.established;
     },
-    get receivingAt() {
-      return meter.progressAt;
+    get bytesRead() {
+      return bytes.total;
     },
     unary: (method, request, metadata, deadline, done) =>
-      new MessageStream(channel, method, { metadata, timeoutMs: Math.max(1, deadline - Date.now()) }, meter)
+      new MessageStream(channel, method, { metadata, timeoutMs: Math.max(1, deadline - Date.now()) })
         .send(request)
         .unaryResponse(done),
     serverStream: (method, request, metadata) => {
       const windowBytes = method.path === clusterService.snapshot.path ? limits.backupWindowBytes : undefined;
-      return new MessageStream(channel, method, { metadata, windowBytes }, meter).send(request);
+      return new MessageStream(channel, method, { metadata, windowBytes }).send(request);
     },
-    duplexStream: (method, metadata) => new MessageStream(channel, method, { metadata }, meter),
+    duplexStream: (method, metadata) => new MessageStream(channel, method, { metadata }),
     disconnect: () => channel.disconnect(),
     close: () => channel.close(),
   };

@@ -2,9 +2,9 @@
 
 import { isDenial, type QuorateError } from '../../base/errors.js';
 import type { Connection } from '../../client/connection/connection.js';
+import type { EndpointSet } from '../../client/connection/endpoint-set.js';
 import { KnownCluster, otherClusterText } from '../../client/connection/known-cluster.js';
 import { withoutOperation } from '../../client/connection/operation.js';
-import type { Ring } from '../../client/connection/ring.js';
 import type { ClusterMember, MemberStatus } from '../../client/index.js';
 import { QuorateClient } from '../../client/quorate-client.js';
 import { DefaultLog } from '../../client/warnings.js';
@@ -71,10 +71,10 @@ export function memberViews(
     const denial = asked.find((view) => view.denial)?.denial;
     if (!responding && denial) throw denial;
     if (!responding) return asked;
-    connection.ring.prefer(connection.endpointAt(responding.address));
+    connection.selector.prefer(connection.endpointAt(responding.address));
     const { members } = await client.cluster.members({ timeoutMs }).catch(() => ({ members: [] }));
     const advertised = members.flatMap(({ name, clientAddress }) => (name === '' ? [] : clientAddress));
-    connection.ring.updateMembers([...first, ...advertised], 0);
+    connection.endpoints.update([...first, ...advertised], 0);
     const others = await query(advertised.filter((address) => !first.includes(address)));
     const views = merged(members, asked, others);
     if (leaderOf(views) !== undefined) return views;
@@ -155,7 +155,7 @@ function queryAt(
   timeoutMs: number,
   hash: boolean,
 ): Promise<MemberView[]> {
-  const { ring } = connection;
+  const { endpoints } = connection;
   const query = (address: string): Promise<MemberView> => {
     const sentAt = Date.now();
     const probe = new PortProbe(address, timeoutMs);
@@ -171,9 +171,9 @@ function queryAt(
     addresses.map(async (address): Promise<MemberView> => {
       let view = await query(address);
       if (view.isLate && (await respondsAtAnotherIp(connection, address, timeoutMs))) view = await query(address);
-      if (isForeign(ring, address, view.status))
+      if (isForeign(endpoints, address, view.status))
         return { address, name: undefined, status: undefined, failure: otherClusterText, isForeign: true };
-      return { ...view, cluster: ring.find(address)?.cluster };
+      return { ...view, cluster: endpoints.find(address)?.cluster };
     }),
   );
 }
@@ -182,16 +182,17 @@ const ping = { method: clusterService.listMembers, convert: () => true };
 
 /** Tries the other addresses of a host name. Later requests for the name go to one that has responded. */
 function respondsAtAnotherIp(connection: Connection, address: string, timeoutMs: number): Promise<boolean> {
-  const others = connection.ring.findAll(address).slice(1);
+  const others = connection.endpoints.findAll(address).slice(1);
   return Promise.any(others.map((only) => connection.unary(ping, {}, { timeoutMs }, only))).catch(() => false);
 }
 
 /** A member that cannot show its lineage is asked for its status anyway, which may reveal another cluster. */
-export function isForeign(ring: Ring, address: string, status: MemberStatus | undefined): boolean {
-  const endpoint = ring.find(address);
+export function isForeign(endpoints: EndpointSet, address: string, status: MemberStatus | undefined): boolean {
+  const endpoint = endpoints.find(address);
   if (!endpoint) return false;
-  if (!status || ring.isConfigured(endpoint) || endpoint.cluster === undefined) return endpoint.isForeign;
-  return ring.cluster.verdictOn(endpoint.cluster) === 'other';
+  if (!status || endpoints.isConfigured(endpoint) || endpoint.cluster === undefined)
+    return endpoint.state === 'foreign';
+  return endpoints.cluster.verdictOn(endpoint.cluster) === 'other';
 }
 
 async function failedView(address: string, error: QuorateError, probe: PortProbe): Promise<MemberView> {
@@ -236,8 +237,8 @@ export function withLearned<T>(servers: Servers, { cluster, addresses }: Learned
   const connection = openConnection({ ...servers, log: new DefaultLog([]) }, undefined, {
     membersMs: Number.POSITIVE_INFINITY,
   });
-  connection.ring.cluster = cluster;
-  connection.ring.updateMembers(addresses, 0);
+  connection.endpoints.cluster = cluster;
+  connection.endpoints.update(addresses, 0);
   return closing(connection, work);
 }
 

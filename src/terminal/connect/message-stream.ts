@@ -1,7 +1,6 @@
 /** An RPC stream that encodes requests and decodes responses. */
 import { EventEmitter, on } from 'node:events';
 import { errorMessage } from '../../base/thrown.js';
-import type { DownloadMeter } from '../../client/connection/download-meter.js';
 import { type CallEnd, localStatus } from '../../net/grpc/call-headers.js';
 import type { Channel } from '../../net/grpc/channel.js';
 import type { CallRequest, OutgoingCall } from '../../net/grpc/outgoing-call.js';
@@ -21,7 +20,6 @@ export class MessageStream<Req extends object, Res extends object> extends Event
     channel: Channel,
     private readonly method: Method<Req, object, object, Res>,
     request: Omit<CallRequest, 'path'>,
-    private readonly meter?: DownloadMeter,
   ) {
     super();
     this.#call = channel.call(
@@ -84,16 +82,11 @@ export class MessageStream<Req extends object, Res extends object> extends Event
   }
 
   private onEnded(end: CallEnd): void {
-    if (end.code === OK) {
-      this.emit('end');
-      return;
-    }
-    this.meter?.onError();
-    this.emit('error', end);
+    if (end.code === OK) this.emit('end');
+    else this.emit('error', end);
   }
 
   private onMessage(bytes: Buffer): void {
-    this.meter?.onMessage(bytes.length);
     // Decoded values are views into the buffer. Copy a small message so that it does not retain a large buffer.
     const own = bytes.length * 2 < bytes.buffer.byteLength ? Buffer.from(bytes) : bytes;
     const response = this.tryCodec(() => this.method.response.decode(own));

@@ -41,7 +41,7 @@ test('brings keep-alives, watches and calls back from addresses that have never 
   });
   balancer.onKeepAlive(({ lease }, stream) => {
     renewals.push(stream);
-    stream.write({ header, lease, ttlMs: 600_000 });
+    stream.write({ header, lease, ttlMs: 3_000 });
   });
   balancer.onStream(registryService.watch, (_, stream) => {
     watches.push(stream);

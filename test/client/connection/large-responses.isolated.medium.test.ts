@@ -90,18 +90,20 @@ describe.each(transports)('%s', (_name, openTransport) => {
     ['256 kbit/s', megabit / 4],
     ['1 Mbit/s', megabit],
   ])('at %s', (_rate, bytesPerSecond) => {
-    it('stays with a member whose response is arriving, also for a call behind it', async () => {
+    it('stays with a member whose response is arriving, and sends a call behind it on a second connection', async () => {
       const { get, links, atSecond, logged } = await connect(bytesPerSecond);
       const large = get(1_000_000, patient);
       await pass(100);
       const small = get(1, patient);
-      await timeUntilEnd(small);
+      expect(await timeUntilEnd(small)).toBeLessThanOrEqual(2_000);
+      expect(await timeUntilEnd(get(2))).toBeLessThanOrEqual(500);
       await timeUntilEnd(large);
-      expect([large.is, small.is, atSecond, logged, links[0]?.accepted]).toEqual(['done', 'done', [], [], 1]);
+      expect([large.is, small.is, atSecond, logged, links[0]?.accepted]).toEqual(['done', 'done', [], [], 2]);
     });
 
-    it('completes a small call within its timeout, without a failover', async () => {
-      const { get, atSecond, logged } = await connect(bytesPerSecond);
+    it('completes a small call within its timeout if a second connection is refused', async () => {
+      const { get, links, atSecond, logged } = await connect(bytesPerSecond);
+      links[0]?.stopListening();
       get(1_000_000, patient);
       await pass(100);
       const small = get(1);

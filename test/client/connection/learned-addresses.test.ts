@@ -99,10 +99,10 @@ describe.each(transports)('with %s', (_name, transport) => {
     const client = new QuorateClient(connection);
     onTestFinished(() => client.close());
     await client.registry.listServices('prod');
-    await until('the client has learned the address', () => connection.ring.find(learned.member.address));
+    await until('the client has learned the address', () => connection.endpoints.find(learned.member.address));
     return {
       client,
-      ring: connection.ring,
+      connection,
       put: (timeoutMs = 60_000) => client.config.put('prod/a', '1', { timeoutMs }),
     };
   }
@@ -142,10 +142,13 @@ describe.each(transports)('with %s', (_name, transport) => {
   });
 
   it('follows the replacement of all members', async () => {
-    const { put, ring } = await connected();
+    const { put, connection } = await connected();
     tunnel.member.kill();
     learned.advertised = third.advertised = [learned.member.address, third.member.address];
-    await until('the client has learned the third', async () => (await put()) && ring.find(third.member.address));
+    await until(
+      'the client has learned the third',
+      async () => (await put()) && connection.endpoints.find(third.member.address),
+    );
     learned.member.kill();
     await put();
     expect(third.requests).toEqual(['logout', 'put with credentials']);
@@ -175,11 +178,11 @@ describe.each(transports)('with %s', (_name, transport) => {
   });
 
   it('probes each new connection, because another cluster may have taken the address', async () => {
-    const { put, ring } = await connected();
+    const { put, connection } = await connected();
     tunnel.member.kill();
     await put();
     learned.member.kill();
-    await until('the connection is closed', () => ring.preferred.transport.connection === undefined);
+    await until('the connection is closed', () => connection.selector.current.main.result === undefined);
     learned.ids = laptop;
     learned.requests.length = 0;
     await learned.member.listen();

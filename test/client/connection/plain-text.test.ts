@@ -66,7 +66,7 @@ describe.each(transports)('with %s', (_name, transport) => {
     await Promise.all([list(), list()]);
     await list();
     expect(requests.splice(0)).toEqual(['logout', ...Array(3).fill('listServices with credentials')]);
-    connection.ring.preferred.transport.disconnect();
+    connection.selector.current.main.disconnect();
     await client.registry.view('prod', 'db').ready();
     expect(requests).toEqual(['logout', 'watch']);
   });

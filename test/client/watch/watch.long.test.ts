@@ -2,6 +2,7 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import type { QuorateError } from '../../../src/base/errors.js';
 import type { ConfigEvent } from '../../../src/client/watch/events.js';
 import {
+  authService,
   configService,
   type WatchConfigRequest,
   type WatchConfigResponseIn,
@@ -265,16 +266,21 @@ describe('a config watch', () => {
     expect(requests[1]).toEqual({ position: 1, afterRevision: 5 });
   });
 
-  test('stops switching when every member has lost its leader', async () => {
-    const stale = (stream: Stream) => {
-      stream.send(snapshot(5, ['a']));
-      stream.send(progress(5, 10_000));
-    };
-    for (const position of [0, 1, 2]) onWatch(position, stale);
-    const watch = cluster.client().config.watch({ namespace: 'prod', progress: true });
-    // The third member is the last one tried, so its progress is delivered.
-    expect(await read(4, watch)).toEqual(['snapshot 5: a', 'resync 5: a', 'resync 5: a', 'progress 5']);
-    expect(requests.map(({ position }) => position)).toEqual([0, 1, 2]);
+  test('stays where it is when every member has lost its leader', async () => {
+    const probed: number[] = [];
+    for (const position of [0, 1, 2]) {
+      cluster.member(position).onUnary(authService.logout, (_, call) => {
+        probed.push(position);
+        call.respond({ header: { staleMs: 60_000 } });
+      });
+      onWatch(position, (stream) => {
+        stream.send(snapshot(5, ['a']));
+        stream.send(progress(5, 10_000));
+      });
+    }
+    cluster.client().config.view({ namespace: 'prod' });
+    await until('the others have been probed twice', () => probed.filter((position) => position > 0).length >= 4);
+    expect(requests.map(({ position }) => position)).toEqual([0]);
   });
 
   test('leaves a member that falls silent', async () => {

@@ -101,18 +101,15 @@ describe('the window of the light transport', () => {
   });
 });
 
-it.each(transports)('%s notices a large response that is arriving over TLS', async (_name, openTransport) => {
+it.each(transports)('%s counts the bytes of a response that is arriving over TLS', async (_name, openTransport) => {
   const ca = await authority();
   const address = await serve(echo, createSecureServer(await memberTexts(ca, 'n1')));
   freezeTime();
   const { link, transport } = await through(Number(address.split(':')[1]), openTransport, { ca: ca.cert });
-  const samples = [transport.receivingAt];
-  await timeUntil(() => false, 100);
-  samples.push(transport.receivingAt);
   await call(transport);
-  samples.push(transport.receivingAt);
-  expect(samples).toEqual([0, 0, 0]);
+  // The handshake does not count.
+  expect(transport.bytesRead).toBeLessThan(512);
   link.throttle(125_000);
   call(transport, Buffer.alloc(MiB)).catch(() => {});
-  expect(await timeUntil(() => transport.receivingAt > 0, 5_000)).toBeLessThan(1_000);
+  expect(await timeUntil(() => transport.bytesRead > 16 * 1024, 5_000)).toBeLessThan(1_000);
 });

@@ -9,8 +9,8 @@ import type { LinkShape } from './scenario.js';
 const segmentMs = 25;
 const minSegmentBytes = 1_400;
 const maxSegmentBytes = 64 * 1024;
-/** A backlog of this length makes the link congested. */
-const congestedMs = 1_000;
+/** A backlog of this length makes the link congested, so that the client may open a second connection. */
+const congestedMs = 400;
 
 export interface Segment {
   readonly bytes: number;

@@ -4,12 +4,8 @@ import { play } from './simulation.js';
 import { stored } from './stored.js';
 
 describe("the client's simulator", () => {
-  it.each(stored.filter(({ fails }) => !fails))('passes if $title', async ({ title, scenario }) => {
+  it.each(stored)('passes if $title', async ({ title, scenario }) => {
     noteReplay(() => `npm run sim -- --client --stored "${title}" --seed ${scenario.seed} --verbose`);
     expect((await play(scenario)).violations).toEqual([]);
-  });
-
-  it.each(stored.filter(({ fails }) => fails))('still finds a known fault if $title', async ({ scenario, fails }) => {
-    expect((await play(scenario)).violations.map(({ checker }) => checker)).toEqual([fails]);
   });
 });

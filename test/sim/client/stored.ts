@@ -1,12 +1,9 @@
 /** Scenarios that are kept as data, because a seed changes its meaning with the generator. */
-import type { Checker } from './oracle.js';
 import type { LinkShape, MemberFault, Scenario } from './scenario.js';
 
 export interface Stored {
   readonly title: string;
   readonly scenario: Scenario;
-  /** The checker that a known fault of the client violates. Remove this with the fault. */
-  readonly fails?: Checker;
 }
 
 const lan: LinkShape = { rttMs: 2, bytesPerSecond: 1e8, burstBytes: 0, queueMs: 20 };
@@ -53,7 +50,6 @@ export const stored: readonly Stored[] = [
   {
     title: 'a large view loads beside small reads on a thin link to a proxy',
     scenario: scenario({ way: proxy, link: thin, work: [reads, largeView] }),
-    fails: 'calls',
   },
   {
     title: 'a large view loads beside a lease at 256 kbit/s',
@@ -139,7 +135,6 @@ export const stored: readonly Stored[] = [
       faults: [fault('vanish', 23_609, 1)],
       durationMs: 45_000,
     }),
-    fails: 'freshness',
   },
   {
     title: 'a call leaves a member that a name led to, and goes to the same member at its own address',
@@ -149,6 +144,5 @@ export const stored: readonly Stored[] = [
       work: [reads],
       faults: [{ ...fault('trail', 1_900), lagMs: 8_000 }],
     }),
-    fails: 'calls',
   },
 ];

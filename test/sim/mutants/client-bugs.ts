@@ -8,8 +8,8 @@ export const clientBugs: readonly Mutant[] = [
     edits: [
       {
         file: 'src/client/connection/client-call.ts',
-        find: 'if (now < this.hedgeAt || now >= this.deadline) return;',
-        replace: 'if (now > 0) return;',
+        find: 'if (!this.only) this.hedge(newest, now);',
+        replace: '',
       },
     ],
     seeds: 40,
@@ -23,8 +23,8 @@ export const clientBugs: readonly Mutant[] = [
     edits: [
       {
         file: 'src/client/connection/client-call.ts',
-        find: "if (!isReceiving) this.ring.leave(newest.endpoint, 'timed out waiting for a response');",
-        replace: 'if (!isReceiving) this.ring.recheckForeign();',
+        find: "each.onFailure(timedOut('timed out waiting for a response'));",
+        replace: 'void each;',
       },
     ],
     seeds: 4,
@@ -39,8 +39,13 @@ export const clientBugs: readonly Mutant[] = [
     edits: [
       {
         file: 'src/client/connection/probed-channel.ts',
-        find: 'this.aliveAt < sentAt) this.reconnect();',
-        replace: 'this.aliveAt < 0) this.reconnect();',
+        find: 'this.bytes.total === total) this.reconnect();',
+        replace: 'total < 0) this.reconnect();',
+      },
+      {
+        file: 'src/client/connection/selector.ts',
+        find: 'endpoint.redial();',
+        replace: 'void 0;',
       },
     ],
     seeds: 4,
@@ -55,8 +60,8 @@ export const clientBugs: readonly Mutant[] = [
     edits: [
       {
         file: 'src/client/watch/resumable-watch.ts',
-        find: 'performance.now() - this.lastMessageAt <= quietMs) return;',
-        replace: 'quietMs > 0) return;',
+        find: 'return this.paused ? undefined :',
+        replace: 'return timeoutMs > 0 ? undefined :',
       },
     ],
     seeds: 4,
@@ -70,9 +75,9 @@ export const clientBugs: readonly Mutant[] = [
     why: 'A member that is cut off keeps its watches open, but sends no changes.',
     edits: [
       {
-        file: 'src/client/watch/resumable-watch.ts',
-        find: 'if (leaderContactAgeMs > limit && ring.size > 1) {',
-        replace: 'if (leaderContactAgeMs > limit && ring.size < 0) {',
+        file: 'src/client/connection/endpoint.ts',
+        find: "if (this.state === 'good' && staleMs <= limitMs) return;",
+        replace: "if (this.state === 'good' && limitMs >= 0) return;",
       },
     ],
     seeds: 4,
@@ -87,8 +92,8 @@ export const clientBugs: readonly Mutant[] = [
     edits: [
       {
         file: 'src/client/watch/resumable-watch.ts',
-        find: '...protocol.request(this.revision), progressMs',
-        replace: '...protocol.request(this.revision && this.revision + 1), progressMs',
+        find: '...this.protocol.request(this.revision), progressMs',
+        replace: '...this.protocol.request(this.revision && this.revision + 1), progressMs',
       },
     ],
     seeds: 4,
@@ -103,8 +108,13 @@ export const clientBugs: readonly Mutant[] = [
     edits: [
       {
         file: 'src/client/watch/resumable-watch.ts',
-        find: '    this.failures++;\n',
-        replace: '    this.failures++;\n    this.revision = undefined;\n',
+        find: '    this.protocol.feedback?.onLost();\n',
+        replace: '    this.protocol.feedback?.onLost();\n    this.revision = undefined;\n',
+      },
+      {
+        file: 'src/client/connection/ranking.ts',
+        find: 'a.currentAt > b.currentAt + sameAgeMs',
+        replace: 'a.currentAt < b.currentAt - sameAgeMs',
       },
     ],
     seeds: 4,
@@ -119,8 +129,8 @@ export const clientBugs: readonly Mutant[] = [
     edits: [
       {
         file: 'src/client/registry/keep-alive.ts',
-        find: 'if (now - lease.sentAt < timeoutMs) return false;',
-        replace: 'if (timeoutMs > 0) return false;',
+        find: '    return first;',
+        replace: '    return undefined;',
       },
     ],
     seeds: 4,
@@ -134,9 +144,9 @@ export const clientBugs: readonly Mutant[] = [
     why: 'An advertised address can lead to another cluster.',
     edits: [
       {
-        file: 'src/client/connection/verified-transport.ts',
-        find: 'if (!judge && !(this.isExposed && hasCredentials(path, metadata))) return true;',
-        replace: 'if (path) return true;',
+        file: 'src/client/connection/subchannel.ts',
+        find: 'if (!verification.appliesTo(call)) return undefined;',
+        replace: 'if (call) return undefined;',
       },
     ],
     seeds: 4,
@@ -150,9 +160,9 @@ export const clientBugs: readonly Mutant[] = [
     why: 'Another process can take over an address.',
     edits: [
       {
-        file: 'src/client/connection/verified-transport.ts',
-        find: 'if (shown?.connection === undefined || shown.connection !== this.inner.connection) return false;',
-        replace: 'if (shown === undefined) return false;',
+        file: 'src/client/connection/subchannel.ts',
+        find: 'this.isConnected && this.shown?.connection === this.transport.connection',
+        replace: 'this.shown',
       },
     ],
     seeds: 4,
@@ -199,9 +209,9 @@ export const clientBugs: readonly Mutant[] = [
     why: 'Down to 256 kbit/s, a download costs no failover.',
     edits: [
       {
-        file: 'src/client/connection/endpoint.ts',
-        find: 'return receivingAt > 0 &&',
-        replace: 'return receivingAt < 0 &&',
+        file: 'src/client/connection/subchannel.ts',
+        find: 'if (bytesRead === previous.bytesRead) return 0;',
+        replace: 'if (at > 0) return 0;',
       },
     ],
     seeds: 4,
@@ -210,20 +220,24 @@ export const clientBugs: readonly Mutant[] = [
     expect: ['calm'],
   },
   {
-    name: 'client-is-not-paced',
-    plants: 'The client does not ask members to pace their responses.',
-    why: 'A small call must not wait behind a whole window.',
-    edits: [
-      {
-        file: 'src/client/connection/grpc-js-transport.ts',
-        find: "'grpc.primary_user_agent': pacedUserAgent,",
-        replace: "'grpc.primary_user_agent': 'other',",
-      },
-    ],
+    name: 'client-has-one-connection',
+    plants: 'A congested connection gets no second one.',
+    why: 'A proxy answers the pings by which a member paces its responses.',
+    edits: [{ file: 'src/client/connection/client-call.ts', find: 'endpoint.relieve();', replace: '' }],
     seeds: 4,
     client: true,
-    stored: 'at 1.2 Mbit/s',
-    expect: ['calls', 'calm'],
+    stored: 'thin link to a proxy',
+    expect: ['calls'],
+  },
+  {
+    name: 'client-streams-stay',
+    plants: 'Streams do not follow the selector.',
+    why: 'Only the selector takes a watch away from a member that is cut off.',
+    edits: [{ file: 'src/client/connection/selector.ts', find: 'follower.follow();', replace: 'void follower;' }],
+    seeds: 4,
+    client: true,
+    stored: "a view's member is cut off",
+    expect: ['freshness'],
   },
   {
     name: 'client-dial-outlasts-close',

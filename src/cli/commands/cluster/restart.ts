@@ -54,7 +54,7 @@ Examples:
         checkLines(program, chosen);
         await session.announceCluster();
         const needed = members.filter((member) => !member.learner || chosen.includes(member));
-        await withObserver(settings, session.connection.ring.cluster, needed, async (observer) => {
+        await withObserver(settings, session.connection.endpoints.cluster, needed, async (observer) => {
           const { leader, stalled } = await observer.readyToRestart(chosen, performance.now() + settings.timeoutMs);
           if (members.filter(({ learner }) => !learner).length < 3)
             terminal.writeError('warning: with fewer than three voters, requests block while a voter restarts');

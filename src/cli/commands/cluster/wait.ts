@@ -27,7 +27,7 @@ Example:
     )
     .action((_options: object, command: Command) =>
       withClient(command, terminal, async ({ client, connection, printResult }) => {
-        const { leader, views } = await healthy(client, connection.ring.cluster, callSettings(command, terminal));
+        const { leader, views } = await healthy(client, connection.endpoints.cluster, callSettings(command, terminal));
         const names = views.map(({ name }) => name).sort();
         printResult(
           { leader: leader?.name, members: names },

@@ -1,6 +1,7 @@
 /** Calls `quorate.v1.KeyService` with the client library's failover, deduplicated retries and resumable watches. */
+
+import type { RpcResponse } from '../../../client/connection/client-call.js';
 import type { Connection } from '../../../client/connection/connection.js';
-import type { RpcResponse } from '../../../client/connection/ring.js';
 import { reasonOf } from '../../../client/errors.js';
 import type { WatchOptions } from '../../../client/watch/events.js';
 import { ResumableWatch, type WatchEvent } from '../../../client/watch/resumable-watch.js';

@@ -49,7 +49,7 @@ Examples:
     .action((name: ServiceName, at: Address, options: RegisterOptions, self: Command) =>
       withClient(self, terminal, async (session) => {
         const { client, format, printResult } = session;
-        const host = await advertisedAddress(at.host, session.connection.ring.origin.endpoints ?? []);
+        const host = await advertisedAddress(at.host, session.connection.endpoints.origin.endpoints ?? []);
         const instance = {
           ...instanceData(name, { ...at, host }, options),
           ...(options.status === undefined ? {} : { status: options.status }),

@@ -1,5 +1,5 @@
 /**
- * Brings a client back from an address that has never responded. Members advertise addresses that a client behind a load
+ * Brings the agent back from an address that has never responded. Members advertise addresses that a client behind a load
  * balancer may be unable to reach. A firewall drops the packets, so each attempt would last until its timeout, and a few
  * of them would outlast a lease.
  */

@@ -1,0 +1,216 @@
+/**
+ * Owns the current endpoint, which calls try first and streams follow. While that is not good, it has the endpoints
+ * probed, and their states decide where the client goes.
+ */
+import { assert } from '../../base/assert.js';
+import { warn } from '../warnings.js';
+import type { Connection } from './connection.js';
+import type { Endpoint, EndpointState } from './endpoint.js';
+import { otherClusterWarning } from './known-cluster.js';
+import { best } from './ranking.js';
+import type { WaitingCall } from './waiting.js';
+
+export interface Follower {
+  /** Called when a member has responded at a new current endpoint, or on a new connection to it. */
+  follow(): void;
+  uses(endpoint: Endpoint): boolean;
+}
+
+interface Search {
+  readonly startedAt: number;
+  readonly probed: Set<Endpoint>;
+}
+
+/** A healthy member has responded by then, so a normal start or failover sends no probe. */
+const probeAfterMs = 200;
+/** How long a probe must be met with silence before the next endpoint gets one. */
+const patienceMs = 750;
+/** The same between an address that may be unreachable and one that is known to work. */
+const failbackMs = 100;
+
+export class Selector implements WaitingCall {
+  current: Endpoint;
+  /** When the current endpoint was chosen, and when the followers were last sent there. All times are by performance.now(). */
+  movedAt = 0;
+  confirmedAt = 0;
+  readonly followers = new Set<Follower>();
+  /** The direction of failover, which differs between clients so that a failed member's clients do not all move to one. */
+  private readonly step: 1 | -1;
+  /** The state of the current endpoint when the followers were last sent there. */
+  private announced: EndpointState | undefined;
+  /** Set while the current endpoint is not good. */
+  private search: Search | undefined;
+  private changedAt = 0;
+  /** True if another endpoint than the current one may have a connection. */
+  private hasOthers = false;
+  private readonly warned = new Set<string>();
+
+  constructor(private readonly connection: Connection) {
+    const { all } = connection.endpoints;
+    // Start at a random endpoint, so that clients spread across the members.
+    const start = connection.random() * all.length;
+    const first = all[Math.floor(start)];
+    assert(first, 'a client has an endpoint');
+    this.current = first;
+    this.step = start % 1 > 0.5 ? -1 : 1;
+  }
+
+  /** Returns the endpoint for a call or stream that has tried some, or undefined if none is left. */
+  next(isTried: (endpoint: Endpoint) => boolean): Endpoint | undefined {
+    if (!isTried(this.current)) return this.current;
+    return best(this.inOrder().filter((each) => each.state !== 'foreign' && !isTried(each)));
+  }
+
+  /** Moves the client to an endpoint that has just responded. Returns false if it has been retired. */
+  prefer(endpoint: Endpoint): boolean {
+    if (!this.connection.endpoints.all.includes(endpoint)) return false;
+    this.moveTo(endpoint);
+    this.update();
+    return true;
+  }
+
+  /** Call this when the endpoints or the state of one have changed. */
+  update(changed?: Endpoint): void {
+    const { connection, current: from } = this;
+    const { endpoints, tuning, log } = connection;
+    if (connection.closed) return;
+    const now = performance.now();
+    this.changedAt = now;
+    if (changed?.state === 'foreign') this.onForeign(changed);
+    if (from.state !== 'good' || !endpoints.all.includes(from)) {
+      const isOld = ({ state, heardAt, checkedAt }: Endpoint) =>
+        (state === 'good' || state === 'stale') && now - Math.max(heardAt, checkedAt) > tuning.watchQuietMs;
+      for (const endpoint of endpoints.all) if (endpoint !== from && isOld(endpoint)) endpoint.doubt();
+      const to = best(this.inOrder()) ?? from;
+      // An untried endpoint keeps its turn until another is known to be better.
+      if (to !== from && !(from.state === 'unknown' && to.state === 'unknown' && endpoints.all.includes(from))) {
+        this.moveTo(to);
+        const why = from.failure?.message ?? `its state is ${from.state}`;
+        log.info({ from: from.address, to: to.address, why }, 'failed over to another member');
+      }
+    }
+    this.hasOthers ||= changed !== undefined && changed !== this.current;
+    this.announce();
+    connection.startup.check();
+    if (this.isSearching || this.hasOthers || changed?.hasSpare) connection.waiting.add(this);
+    if (changed === this.current && changed.state === 'stale') this.probeNext(now);
+  }
+
+  /** Has the streams reopened, if they use a connection that their endpoint has replaced. */
+  notify(): void {
+    this.confirmedAt = performance.now();
+    // A stream must not move while it handles a response.
+    queueMicrotask(() => {
+      for (const follower of [...this.followers]) follower.follow();
+    });
+  }
+
+  /** Has the current endpoint checked soon, for a program that starts and cannot wait long. */
+  hurry(): void {
+    if (this.current.state === 'good') this.current.doubt();
+    this.search = undefined;
+    this.changedAt = this.movedAt = performance.now();
+    this.probeNext(this.movedAt);
+    this.connection.waiting.add(this);
+  }
+
+  sweep(now: number): void {
+    const { endpoints, startup, tuning, waiting } = this.connection;
+    if (startup.isWaiting) this.current.main.observe();
+    const busy = endpoints.all.filter(({ hasSpare }) => hasSpare);
+    for (const endpoint of busy) endpoint.tend();
+    if (this.isSearching) this.probeNext(now);
+    else this.endSearch();
+    if (this.search || busy.length > 0 || startup.isWaiting) return;
+    // A client that may move again keeps its connections for a while, so that overloaded members get no further ones.
+    if (this.hasOthers && now - this.changedAt < tuning.watchQuietMs) return;
+    const isUsed = (endpoint: Endpoint) =>
+      endpoint === this.current || [...this.followers].some((each) => each.uses(endpoint));
+    if (this.hasOthers) for (const endpoint of endpoints.all) if (!isUsed(endpoint)) endpoint.disconnect();
+    this.hasOthers = false;
+    waiting.delete(this);
+  }
+
+  abort(): void {
+    this.connection.waiting.delete(this);
+  }
+
+  /** Until a member has responded, calls and streams try the endpoints themselves. A client without any soon gives up. */
+  private get isSearching(): boolean {
+    const { endpoints, startup, tuning } = this.connection;
+    if (this.current.state === 'good') return false;
+    if (startup.isWaiting) return true;
+    const isNeeded = this.followers.size > 0 || performance.now() - this.changedAt < tuning.watchQuietMs;
+    return isNeeded && endpoints.all.some(({ hasResponded }) => hasResponded);
+  }
+
+  /** Probes the current endpoint, and the others once that is known to be bad or has been silent for long enough. */
+  private probeNext(now: number): void {
+    const { current, connection } = this;
+    const { endpoints, startup } = connection;
+    this.search ??= { startedAt: now, probed: new Set() };
+    const isOnTrial = current.state === 'unknown';
+    if (isOnTrial && now - this.movedAt < probeAfterMs) return;
+    // A member may be reachable, and only hold a request until an election ends, or be sending a snapshot.
+    const silenceAt = ({ main }: Endpoint) => now - Math.max(main.probedAt ?? now, main.receivedAt);
+    if (isOnTrial) current.main.observe();
+    let silentMs = isOnTrial ? silenceAt(current) : Number.POSITIVE_INFINITY;
+    for (const endpoint of this.inOrder()) {
+      const isUntried = isOnTrial && endpoint !== current && !endpoint.hasResponded;
+      const neededMs = endpoint.hasResponded && !current.hasResponded ? failbackMs : patienceMs;
+      if ((endpoint !== current && silentMs < neededMs) || (isUntried && !startup.isWaiting)) continue;
+      if (endpoint.state !== 'unknown' && endpoints.mayBeShared(endpoint)) endpoint.redial();
+      this.probeIfDue(endpoint, this.search, now);
+      if (isUntried && endpoint.state === 'unknown') silentMs = Math.min(silentMs, silenceAt(endpoint));
+    }
+  }
+
+  /** Responses count as probes. The interval grows with the length of the search. */
+  private probeIfDue(endpoint: Endpoint, { startedAt, probed }: Search, now: number): void {
+    const { deniedMs, watchQuietMs } = this.connection.tuning;
+    const { main, state, checkedAt } = endpoint;
+    const intervalMs = state === 'unknown' ? 0 : Math.min(deniedMs, Math.max(probeAfterMs, (now - startedAt) / 2));
+    const isDue = main.probedAt === undefined ? now - checkedAt >= intervalMs : now - main.probedAt >= watchQuietMs;
+    if (!isDue || (main.probedAt !== undefined && endpoint.isCongested)) return;
+    probed.add(endpoint);
+    main.stopProbing();
+    main.probe();
+  }
+
+  private endSearch(): void {
+    for (const endpoint of this.search?.probed ?? [])
+      if (endpoint !== this.current || endpoint.state !== 'good') endpoint.main.stopProbing();
+    this.search = undefined;
+  }
+
+  private moveTo(endpoint: Endpoint): void {
+    [this.current, this.movedAt, this.announced, this.hasOthers] = [endpoint, performance.now(), undefined, true];
+  }
+
+  /** A stream that works is not given up for an endpoint that has yet to respond. */
+  private announce(): void {
+    const { announced } = this;
+    const { state } = this.current;
+    if (state === 'unknown' || state === announced) return;
+    this.announced = state;
+    if (state === 'good' || (state === 'stale' && announced !== 'good')) this.notify();
+  }
+
+  private onForeign(endpoint: Endpoint): void {
+    const { address } = endpoint;
+    const fields = { address };
+    if (!this.warned.has(address))
+      warn(this.connection.log, { code: 'QUORATE_OTHER_CLUSTER', message: otherClusterWarning, fields });
+    this.warned.add(address);
+    // The other cluster should not count this client as one of its own.
+    endpoint.disconnect();
+  }
+
+  /** Starts with the current endpoint, unless that has been retired. */
+  private inOrder(): Endpoint[] {
+    const { all } = this.connection.endpoints;
+    const ordered = this.step > 0 ? all : all.toReversed();
+    const at = Math.max(0, ordered.indexOf(this.current));
+    return [...ordered.slice(at), ...ordered.slice(0, at)];
+  }
+}
