@@ -67,7 +67,8 @@ function drawWork(dice: Ranges, way: Way, { bytesPerSecond }: LinkShape): Work {
     'registration',
   ] as const);
   // "Give gRPC clients leases of 30 s" behind a load balancer.
-  if (kind === 'registration') return { kind, at, ttlMs: way.checkMs ? 30_000 : dice.integer(10_000, 30_000) };
+  if (kind === 'registration')
+    return { kind, at, ttlMs: way.checkMs ? 30_000 : dice.integer(10_000, 30_000), retryInBackground: true };
   const maxBytes = Math.min(300_000, bytesPerSecond / 2);
   const bytes = dice.chance(0.3) ? dice.integer(maxBytes / 10, maxBytes) : dice.integer(10, 1_000);
   const paced = (total: number) =>

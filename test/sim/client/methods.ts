@@ -104,7 +104,8 @@ function serveRegistry(methods: Methods, member: Member): void {
       const before = store.revision;
       const { revision, key } = store.write('registered', instance?.id ?? '', 0, requestId);
       const lease = revision.toString(16);
-      if (revision > before) store.leases.set(lease, { instance: key, ttlMs, leftMs: ttlMs, renewedAt: clock.now });
+      if (revision > before)
+        store.leases.set(lease, { id: lease, instance: key, ttlMs, leftMs: ttlMs, renewedAt: clock.now });
       return { header: member.header(revision), lease, ttlMs };
     }),
   );

@@ -61,6 +61,7 @@ export function seconds(ms: number): string {
 export class Oracle {
   /** The first of each checker. */
   readonly violations: Violation[] = [];
+  readonly registrations: { readonly lease: string }[] = [];
   private readonly usedSockets = new Set<object>();
 
   constructor(
@@ -104,7 +105,9 @@ export class Oracle {
       this.report('calls', `${result}, long before its timeout`);
   }
 
-  onExpiry({ instance, ttlMs, renewedAt }: Lease): void {
+  onExpiry({ id, instance, ttlMs, renewedAt }: Lease): void {
+    // The program cannot renew a lease whose grant never reached it.
+    if (!this.registrations.some(({ lease }) => lease === id)) return;
     const { deadlines, now } = this;
     const dueAt = renewedAt + ttlMs / 3;
     const hadMs = now - Math.max(dueAt, deadlines.reachableSince);

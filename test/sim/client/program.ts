@@ -151,10 +151,10 @@ export class Program {
     });
   }
 
-  private async register(name: string, { ttlMs }: Registration): Promise<void> {
+  private async register(name: string, { ttlMs, retryInBackground }: Registration): Promise<void> {
     const instance = { namespace: serviceNamespace, service: 'own', id: name, address: '127.0.3.1', port: 80 };
-    const retryInBackground = this.cluster.scenario.faults.length > 0;
     const registration = await this.client.registry.register(instance, { ttlMs, retryInBackground });
+    this.oracle.registrations.push(registration);
     this.finalChecks.push(() => {
       if (registration.state === 'lost' || !this.cluster.store.leases.has(registration.lease))
         this.oracle.report('leases', `${name} ends without a lease, in the state ${registration.state}`);

@@ -48,6 +48,8 @@ export interface Registration {
   readonly kind: 'registration';
   readonly at: number;
   readonly ttlMs: number;
+  /** A scenario needs this if the registration can fail. */
+  readonly retryInBackground?: boolean;
 }
 
 export type Work = Calls | View | Registration;

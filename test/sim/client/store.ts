@@ -11,6 +11,7 @@ export interface Entry {
 }
 
 export interface Lease {
+  readonly id: string;
   readonly instance: string;
   readonly ttlMs: number;
   renewedAt: number;

@@ -145,4 +145,26 @@ export const stored: readonly Stored[] = [
       faults: [{ ...fault('trail', 1_900), lagMs: 8_000 }],
     }),
   },
+  {
+    title: 'a program logs in and registers through a name, on a long link',
+    scenario: scenario({
+      credentials: 'password',
+      way: { kind: 'name', advertised: 'reachable' },
+      link: { ...lan, rttMs: 300 },
+      work: [{ ...longLease, retryInBackground: true }],
+    }),
+    fails: 'calm',
+  },
+  {
+    title: 'a program registers while a large view loads on a long, thin link',
+    scenario: scenario({
+      link: { ...thin, rttMs: 400, bytesPerSecond: 32_768 },
+      way: oneAddress,
+      work: [
+        { ...longLease, at: 100, retryInBackground: true },
+        { ...largeView, at: 0, bytes: 3_300, count: 135 },
+      ],
+    }),
+    fails: 'calm',
+  },
 ];
