@@ -160,27 +160,29 @@ describe('alarms', () => {
 describe('the feature level note', () => {
   const knowing = (name: string, knownLevel: number): MemberView => {
     const { status, ...view } = member(name, 'n1');
-    return { ...view, status: status && { ...status, level: 1, knownLevel } };
+    return { ...view, status: status && { ...status, level: MIN_LEVEL, knownLevel } };
   };
 
   it('says that a member serves nothing below the minimum level', () => {
     const note = `A member of this version serves no requests below level ${MIN_LEVEL}`;
-    const remedyAt = (level: number) => {
-      const cluster = { ...clusterFacts([knowing('n1', MIN_LEVEL + 1)]), level };
+    const remedyAt = (level: number, ...others: MemberView[]) => {
+      const cluster = { ...clusterFacts([knowing('n1', MIN_LEVEL + 1), ...others]), level };
       return findConditions({ cluster }, 0).find(({ kind }) => kind === 'upgrade')?.remedy;
     };
     expect(remedyAt(MIN_LEVEL - 1)).toBe(`run "quorate cluster upgrade". ${note}`);
+    expect(remedyAt(MIN_LEVEL - 1, knowing('n2', MIN_LEVEL))).toBe(remedyAt(MIN_LEVEL - 1));
     expect(remedyAt(MIN_LEVEL)).toMatch(/Until then you can downgrade$/);
   });
 
   it('appears while members support a higher level than the cluster uses', () => {
     expect(linesOf([member('n1', 'n1'), member('n2', 'n1'), down('n3')])).toEqual([]);
-    expect(linesOf([knowing('n1', 1), knowing('n2', 1)])).toEqual([]);
-    expect(linesOf([knowing('n1', 2), knowing('n2', 1), down('n3')])).toEqual([
-      expect.stringMatching(/at feature level 1, and n1 supports level 2; upgrade the other members/),
+    const [old, next] = [MIN_LEVEL, MIN_LEVEL + 1];
+    expect(linesOf([knowing('n1', old), knowing('n2', old)])).toEqual([]);
+    expect(linesOf([knowing('n1', next), knowing('n2', old), down('n3')])).toEqual([
+      expect.stringContaining(`at feature level ${old}, and n1 supports level ${next}; upgrade the other members`),
     ]);
-    expect(linesOf([knowing('n1', 2), knowing('n2', 2)])).toEqual([
-      expect.stringMatching(/n1 and n2 support level 2; run "quorate cluster upgrade"/),
+    expect(linesOf([knowing('n1', next), knowing('n2', next)])).toEqual([
+      expect.stringContaining(`n1 and n2 support level ${next}; run "quorate cluster upgrade"`),
     ]);
   });
 });

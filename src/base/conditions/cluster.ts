@@ -105,7 +105,7 @@ export function unfinishedUpgrade(cluster: ClusterFacts): Occurrence[] {
       title: 'An upgrade is unfinished',
       message: `an upgrade is unfinished: the cluster is at feature level ${cluster.level}, and ${support}`,
       remedy:
-        supporting.length < cluster.members.length
+        cluster.level >= MIN_LEVEL && supporting.length < cluster.members.length
           ? 'upgrade the other members, then run "quorate cluster upgrade"'
           : raise,
     },

@@ -133,8 +133,9 @@ async function upgradeFollower(
 }
 
 async function raiseLevel(play: Play, cluster: MixedCluster, held: string): Promise<void> {
-  const quorate = (line: string) => cluster.cliOrThrow('new', line, cluster.address(held));
-  await play.checks.check('cluster upgrade succeeds through the held member', async () => {
+  // That member itself asks for a level that only the held one supports.
+  const quorate = (line: string) => cluster.cliOrThrow('new', line, cluster.address('n3'));
+  await play.checks.check('cluster upgrade succeeds through a member of the last release', async () => {
     await cluster.caughtUp();
     expectEqual(JSON.parse(await quorate('cluster upgrade --json')), { level: MIN_LEVEL });
   });
