@@ -44,6 +44,10 @@ it('two empty members go on without the third after a restore, or with a shorter
   await loseTwo(cluster);
   start();
   for (const name of survivors) await untilAwaited(cluster, name, 'n3');
+  // The guides log in from the start, and an empty member cannot check a password.
+  writeFileSync(path.join(cluster.directory, 'password'), 'any password', { mode: 0o600 });
+  const status = await quorate(cluster, 'status', '--user', 'root', '--password-file', 'password');
+  expect(status).toMatchObject({ code: 5, errors: expect.stringContaining('waiting for n3, ') });
   await stop();
   const directories = survivors.map((name) => cluster.dataDirectory(name));
   for (const directory of directories) renameSync(directory, `${directory}.waited`);

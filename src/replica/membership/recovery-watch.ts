@@ -109,8 +109,10 @@ export class RecoveryWatch {
 }
 
 /** The error for a read from a member that is still catching up. */
-export function catchingUpError(): QuorateError {
-  return new QuorateError('MEMBER_STARTING', 'this member is catching up with the cluster; try another member');
+export function catchingUpError(
+  message = 'this member is catching up with the cluster; try another member',
+): QuorateError {
+  return new QuorateError('MEMBER_STARTING', message);
 }
 
 export function emptyMemberError(): QuorateError {

@@ -29,7 +29,10 @@ export class Authenticator {
   private readonly changesByUser = new Map<Principal, Serial>();
 
   constructor(
-    private readonly replica: Pick<Replica, 'isEmpty' | 'machine' | 'readBarrier' | 'recency' | 'status' | 'submit'>,
+    private readonly replica: Pick<
+      Replica,
+      'bootstrapWait' | 'isEmpty' | 'machine' | 'readBarrier' | 'recency' | 'status' | 'submit'
+    >,
     readonly hasher = new PasswordHasher(),
     keys?: Pick<KnownIssuers, 'refreshForUnknownKey'>,
   ) {
@@ -148,7 +151,7 @@ export class Authenticator {
   catchUp(): Promise<void> {
     return new Promise((resolve, reject) => {
       this.replica.readBarrier(performance.now() + limits.permissionsCatchUpMs, (error) =>
-        error && (this.lacksData || this.isReplaying) ? reject(catchingUpError()) : resolve(),
+        error && (this.lacksData || this.isReplaying) ? reject(catchingUpError(this.replica.bootstrapWait)) : resolve(),
       );
     });
   }
