@@ -13,23 +13,34 @@ import { endpointsFromEnvironment, parseEndpoints } from '../connection/endpoint
  * @throws QuorateError UNREACHABLE if no endpoint resolves and has a route
  */
 export function ownAddress(endpoints: readonly string[] | string = endpointsFromEnvironment()): Promise<string> {
-  return routeAddress(endpoints, "fix DNS or the network, or specify the instance's address");
+  return routeAddress(endpoints);
 }
 
-/** @internal */
-export async function routeAddress(endpoints: readonly string[] | string, remedy: string): Promise<string> {
+/** @internal Returns an address at which a server that listens on the wildcard accepts connections. */
+export async function routeAddress(
+  endpoints: readonly string[] | string = endpointsFromEnvironment(),
+  wildcard = '::',
+  remedy = "fix DNS or the network, or specify the instance's address",
+): Promise<string> {
   const parsed = parseEndpoints(endpoints);
-  let [loopback, cause] = ['', ''];
+  const needsIpv4 = !wildcard.includes(':');
+  let [loopback, ipv6, cause] = ['', '', ''];
   for (const endpoint of parsed) {
     try {
       const address = await sourceAddress(withoutBrackets(endpoint.replace(/:\d+$/, '')));
       // On a member's host, that member's name often leads to loopback.
-      if (!isLoopback(address)) return address;
-      loopback ||= address;
+      if (isLoopback(address)) loopback ||= needsIpv4 ? '127.0.0.1' : address;
+      else if (needsIpv4 && address.includes(':')) ipv6 ||= address;
+      else return address;
     } catch (error) {
       cause = errorMessage(error);
     }
   }
+  if (ipv6)
+    throw new QuorateError(
+      'INVALID_FIELD',
+      `${wildcard} accepts only IPv4, but this host reaches the cluster only from ${ipv6}: listen on :: and specify that as the address, or specify this host's IPv4 address`,
+    );
   if (loopback) return loopback;
   throw new QuorateError('UNREACHABLE', `this host has no route to ${parsed.join(', ')} (${cause}): ${remedy}`);
 }

@@ -17,7 +17,7 @@ import { type WarningCode, warn } from '../warnings.js';
 import type { Drained, DrainOptions } from './drain.js';
 import type { InstanceData, InstanceRef, InstanceStatus } from './instance.js';
 import type { Ended, KeepAlives } from './keep-alive.js';
-import { hasWildcard, ownAddress } from './own-address.js';
+import { hasWildcard, routeAddress } from './own-address.js';
 
 /**
  * The state of a registration. It is `lost` from the expiry of its lease until it has been re-registered, and with
@@ -70,13 +70,13 @@ export function isShared(options: RegistrationOptions | undefined): boolean {
 }
 
 /** @internal Replaces the address, which would lead each consumer to its own host if it is a wildcard. */
-export async function withOwnAddress<Data extends object>(
+export async function withOwnAddress<Data extends { readonly address?: string | undefined }>(
   data: Data,
   connection: Connection,
   options?: CallOptions,
 ): Promise<Data> {
   const limits = { timeoutMs: options?.timeoutMs ?? connection.timeoutMs, signal: options?.signal };
-  const finding = ownAddress(connection.endpoints.origin.endpoints);
+  const finding = routeAddress(connection.endpoints.origin.endpoints, data.address);
   const address = await waitFor(finding, limits, (ms) => `the members' names did not resolve within ${ms} ms`);
   return { ...data, address };
 }

@@ -8,13 +8,13 @@ import { CommandError } from '../../terminal/exit-codes.js';
 
 /**
  * Returns the given address, or in place of a wildcard or none, this host's address on the route to the cluster.
- * @throws CommandError if there is no route to any endpoint
+ * @throws CommandError if there is no route to any endpoint, or for 0.0.0.0 only an IPv6 route
  */
 export async function advertisedAddress(given: string | undefined, endpoints: readonly string[]): Promise<string> {
   if (given !== undefined && !isWildcardAddress(given)) return given;
   const remedy =
     given === undefined ? 'specify the address with --address' : `specify its address in place of ${given}`;
-  return routeAddress(endpoints, remedy).catch((error: unknown) => {
+  return routeAddress(endpoints, given, remedy).catch((error: unknown) => {
     throw new CommandError(errorMessage(error));
   });
 }

@@ -19,6 +19,7 @@ export const exceptions = {
   'Parses bytes': ['Python', 'Go'],
   'Explicit zone': ['Go'],
   'Zero is unset': ['Go'],
+  'Dual-stack wildcard': ['Go', 'Java'],
   'Cannot see disconnects': ['Java', 'Python (hidden socket)'],
 } as const satisfies Record<string, readonly Subject[]>;
 

@@ -81,9 +81,10 @@ describe.skipIf(!hasIpv6)('on an IPv6 host', () => {
     const [service, { registry }] = [`prod/${name.service}`, cluster.pinned('n1')];
     const registered = await start(cluster, 'service', 'register', service, `${host}:80`, '--detach', '--yes').ended();
     expect(registered.code).toBe(0);
-    expect(await registry.listInstances('prod', name.service)).toMatchObject([{ id: '1-80', address: '::1' }]);
+    const [id, address] = host === '0.0.0.0' ? ['127.0.0.1-80', '127.0.0.1'] : ['1-80', '::1'];
+    expect(await registry.listInstances('prod', name.service)).toMatchObject([{ id, address }]);
     const registration = await registry.register({ ...name, id: 'own', address: host, port: 81 });
-    expect(registration.instance.address).toBe('::1');
+    expect(registration.instance.address).toBe(address);
     await registration.update({ address: host });
     await registry.grant({ ...name, id: 'copy', address: host, port: 80 });
     const { output } = await start(cluster, 'doctor').ended();

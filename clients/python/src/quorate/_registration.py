@@ -89,7 +89,7 @@ class Registration:
         end = time.monotonic() + TIMEOUT_SECONDS
         while not self._is_settled.is_set() and not is_in_outage() and time.monotonic() < end:
             self._is_settled.wait(RECHECK_SECONDS)
-        if not self._lease and (error := self._retries.error) and error.status:
+        if not self._lease and (error := self._retries.error) and (error.status or error.reason == "INVALID_FIELD"):
             self._is_stopped.set()
             raise failure_of(self._name, error)
 
@@ -140,12 +140,28 @@ class Registration:
         members.has_checked_loopback = True
 
     def _own_address(self) -> str:
-        if address := route_address(self._endpoints):
+        address = route_address(self._endpoints)
+        if ":" in address and ":" not in self._instance.address:
+            return self._ipv4_address(address)
+        if address:
             return address
         raise QuorateError(
             f"this host has no route to {', '.join(self._endpoints)}, so its address is unknown; "
             "fix DNS or the network, or set QUORATE_ADDRESS",
             reason="UNREACHABLE",
+        )
+
+    def _ipv4_address(self, ipv6: str) -> str:
+        """A server on 0.0.0.0 refuses connections to this host's IPv6 address."""
+        if is_loopback(ipv6):
+            return "127.0.0.1"
+        for endpoint in self._endpoints:
+            if (address := route_address([endpoint])) and ":" not in address and not is_loopback(address):
+                return address
+        raise QuorateError(
+            f"0.0.0.0 accepts only IPv4, but this host reaches the cluster only from {ipv6}; listen on :: and set "
+            "QUORATE_ADDRESS to that, or set it to this host's IPv4 address",
+            reason="INVALID_FIELD",
         )
 
     def _step(self) -> None:

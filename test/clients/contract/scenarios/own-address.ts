@@ -99,6 +99,37 @@ export const ownAddress: readonly Scenario[] = [
     },
   },
   {
+    name: 'registers no IPv6 address for a server on 0.0.0.0',
+    covers: ['accepts only IPv4'],
+    except: ['Dual-stack wildcard'],
+    after,
+    async run(s) {
+      const hosts = await remoteHosts(s);
+      const options = { service: s.web, env: { QUORATE_ADDRESS: '0.0.0.0' } };
+      const onlyIpv6 = await s.start({ ...options, launcher: hosts.add(first, 'fd77::2'), via: [byName] });
+      await assert.rejects(onlyIpv6.run('register'), /0\.0\.0\.0 accepts only IPv4.*listen on ::/);
+      const launcher = hosts.add(second);
+      hosts.ip(second, 'address add fd77::3/64 dev eth0 nodad');
+      const byIpv6 = { endpoint: `[${remoteMember.ipv6}]:${remoteMember.port}` };
+      await (await s.start({ ...options, launcher, via: [byIpv6, byAddress] })).run('register');
+      await untilListed(s, 'address', [second]);
+    },
+  },
+  {
+    name: 'accepts IPv6 connections on 0.0.0.0',
+    covers: ['accepts only IPv4'],
+    only: 'Dual-stack wildcard',
+    after,
+    async run(s) {
+      const hosts = await remoteHosts(s);
+      const [launcher, env] = [hosts.add(first, 'fd77::2'), { QUORATE_ADDRESS: '0.0.0.0' }];
+      const program = await s.start({ service: s.web, launcher, via: [byName], env });
+      await program.run('serve', { server: s.setup.server });
+      await untilListed(s, 'address', ['fd77::2']);
+      assert.equal(await hosts.connects(remoteMember.ipv4, 'fd77::2', program.port), true);
+    },
+  },
+  {
     name: 'keeps its ID while DNS is down, and so finds the cache files that are named after it',
     covers: ['Its ID is then made of'],
     except: ['Explicit instance'],
