@@ -100,7 +100,7 @@ export class ClientCall<Res extends RpcResponse, Result> implements WaitingCall 
       this.writes = writes;
       addAbortListener(this.signal, this.onAbort);
       this.connection.waiting.add(this);
-      this.attempt(this.only ?? this.connection.selector.current);
+      this.attempt(this.only ?? this.connection.selector.pick());
     }
   }
 

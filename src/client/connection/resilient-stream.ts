@@ -106,6 +106,8 @@ export class ResilientStream<Res extends RpcResponse, Stream extends ResponseStr
 
   /** Replaces the stream with a new one on the same member. */
   reopen(): void {
+    // A callback may have closed the owner while it handled a response.
+    if (!this.connection.selector.followers.has(this)) return;
     const at = this.stream && this.endpoint;
     this.drop(false);
     this.open(at);
@@ -148,12 +150,12 @@ export class ResilientStream<Res extends RpcResponse, Stream extends ResponseStr
 
   /** Ends the stream as if its member had. The owner decides how to go on. */
   fail(failure: Failure, isMembersFault = true): void {
-    const { connection, endpoint, owner } = this;
+    const { connection, endpoint, owner, stream } = this;
     const { error } = failure;
     this.drop(false);
-    if (isMembersFault) endpoint.onFailure(error);
     this.failures++;
     this.wait = failure;
+    if (isMembersFault) endpoint.onFailure(error);
     const suggested = isDenied(failure) && isMembersFault ? this.renew(error) : this.retryAfter(failure);
     if (!suggested) this.awaitRotation(failure, performance.now() + rotationWaitMs);
     const retry = suggested && owner.onFailure(failure, suggested);
@@ -161,7 +163,8 @@ export class ResilientStream<Res extends RpcResponse, Stream extends ResponseStr
     connection.log.debug({ from: endpoint.address, why: error.message }, `reconnecting ${owner.what}`);
     if (retry === 'rejected') this.denials = 0;
     if (!connection.selector.next((each) => each === endpoint || this.tried.has(each))) this.tried.clear();
-    if (retry !== 'now') this.tried.add(endpoint);
+    // Without a stream, it was the login that failed.
+    if (retry !== 'now' && stream) this.tried.add(endpoint);
     const resume = (): void => {
       this.wait = undefined;
       if (!owner.isIdle?.()) this.open(retry === 'now' ? endpoint : undefined);
@@ -192,8 +195,10 @@ export class ResilientStream<Res extends RpcResponse, Stream extends ResponseStr
     stream.on('data', (response) => {
       if (this.stream !== stream) return;
       [this.denials, this.hasRun] = [0, true];
+      const isDiverted = endpoint !== this.connection.selector.current;
       endpoint.onResponse(response.header, openedAt, this.owner.ageOf?.(response));
       this.owner.onResponse(response);
+      if (isDiverted && this.stream === stream && endpoint.state !== 'good') this.leaveBadMember(openedAt);
     });
     stream.on('error', (error) => this.stream === stream && this.fail(failureOf(error, endpoint.address)));
     stream.on('end', () => {
@@ -203,6 +208,17 @@ export class ResilientStream<Res extends RpcResponse, Stream extends ResponseStr
     });
     this.owner.onOpened(stream);
     this.expect();
+  }
+
+  /**
+   * The selector moves no stream while the current endpoint is good, so one that it has refused must leave by itself. It
+   * first stays for a while, because it may be refused again and come straight back.
+   */
+  private leaveBadMember(openedAt: number): void {
+    const { selector, tuning } = this.connection;
+    if (selector.current.state !== 'good') return;
+    if (performance.now() - openedAt < tuning.deniedMs) return;
+    this.fail({ error: new QuorateError('NO_QUORUM', `${this.endpoint.address} has no quorum`), retry: 'elsewhere' }, false);
   }
 
   private subchannelAt(endpoint: Endpoint): Subchannel {

@@ -40,7 +40,9 @@ export class Selector implements WaitingCall {
   private announced: EndpointState | undefined;
   /** Set while the current endpoint is not good. */
   private search: Search | undefined;
+  /** When an endpoint's state last changed, and when a call or stream last asked for an endpoint. */
   private changedAt = 0;
+  private usedAt = Number.NEGATIVE_INFINITY;
   /** True if another endpoint than the current one may have a connection. */
   private hasOthers = false;
   private readonly warned = new Set<string>();
@@ -55,9 +57,15 @@ export class Selector implements WaitingCall {
     this.step = start % 1 > 0.5 ? -1 : 1;
   }
 
+  /** Returns the endpoint for a new call. */
+  pick(): Endpoint {
+    this.usedAt = performance.now();
+    return this.current;
+  }
+
   /** Returns the endpoint for a call or stream that has tried some, or undefined if none is left. */
   next(isTried: (endpoint: Endpoint) => boolean): Endpoint | undefined {
-    if (!isTried(this.current)) return this.current;
+    if (!isTried(this.pick())) return this.current;
     return best(this.inOrder().filter((each) => each.state !== 'foreign' && !isTried(each)));
   }
 
@@ -93,7 +101,7 @@ export class Selector implements WaitingCall {
     this.announce();
     connection.startup.check();
     if (this.isSearching || this.hasOthers || changed?.hasSpare) connection.waiting.add(this);
-    if (changed === this.current && changed.state === 'stale') this.probeNext(now);
+    if (changed === this.current && changed.state === 'stale' && this.isSearching) this.probeNext(now);
   }
 
   /** Has the streams reopened, if they use a connection that their endpoint has replaced. */
@@ -107,6 +115,7 @@ export class Selector implements WaitingCall {
 
   /** Has the current endpoint checked soon, for a program that starts and cannot wait long. */
   hurry(): void {
+    if (this.connection.closed) return;
     if (this.current.state === 'good') this.current.doubt();
     this.search = undefined;
     this.changedAt = this.movedAt = performance.now();
@@ -135,19 +144,19 @@ export class Selector implements WaitingCall {
     this.connection.waiting.delete(this);
   }
 
-  /** Until a member has responded, calls and streams try the endpoints themselves. A client without any soon gives up. */
+  /** Until a member has responded, calls and streams try the endpoints themselves. An idle client soon stops searching. */
   private get isSearching(): boolean {
     const { endpoints, startup, tuning } = this.connection;
     if (this.current.state === 'good') return false;
     if (startup.isWaiting) return true;
-    const isNeeded = this.followers.size > 0 || performance.now() - this.changedAt < tuning.watchQuietMs;
+    const isNeeded = this.followers.size > 0 || performance.now() - this.usedAt < tuning.watchQuietMs;
     return isNeeded && endpoints.all.some(({ hasResponded }) => hasResponded);
   }
 
   /** Probes the current endpoint, and the others once that is known to be bad or has been silent for long enough. */
   private probeNext(now: number): void {
     const { current, connection } = this;
-    const { endpoints, startup } = connection;
+    const { endpoints, startup, tuning } = connection;
     this.search ??= { startedAt: now, probed: new Set() };
     const isOnTrial = current.state === 'unknown';
     if (isOnTrial && now - this.movedAt < probeAfterMs) return;
@@ -159,6 +168,8 @@ export class Selector implements WaitingCall {
       const isUntried = isOnTrial && endpoint !== current && !endpoint.hasResponded;
       const neededMs = endpoint.hasResponded && !current.hasResponded ? failbackMs : patienceMs;
       if ((endpoint !== current && silentMs < neededMs) || (isUntried && !startup.isWaiting)) continue;
+      // Each rejected connection costs a member a TLS handshake, and the streams retry by themselves.
+      if (endpoint.failure?.reason === 'CONNECTION_REJECTED' && now - endpoint.checkedAt < tuning.watchQuietMs) continue;
       if (endpoint.state !== 'unknown' && endpoints.mayBeShared(endpoint)) endpoint.redial();
       this.probeIfDue(endpoint, this.search, now);
       if (isUntried && endpoint.state === 'unknown') silentMs = Math.min(silentMs, silenceAt(endpoint));

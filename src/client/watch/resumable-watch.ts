@@ -424,7 +424,7 @@ export class ResumableWatch<Req extends object, Res extends WatchResponse, Item,
    * Retries after a rejection if the sink wants to. Credentials, permissions, proxies and members all change while a
    * program runs, so the only final error is one in the name that the program itself has chosen.
    */
-  onFailure({ error }: Failure, suggested: Retry): Retry {
+  onFailure({ error, retryAfterMs }: Failure, suggested: Retry): Retry {
     const { reason } = error;
     const { sink } = this;
     const isAhead = reason === 'REVISION_IN_FUTURE';
@@ -436,7 +436,8 @@ export class ResumableWatch<Req extends object, Res extends WatchResponse, Item,
       else this.noteOutage(error, true);
     } else if (sink?.failsOver?.() === false) this.end(undefined);
     else if (isAhead && !this.catchUp()) this.end(error);
-    else this.noteOutage(reason === 'DEADLINE_EXCEEDED' ? new QuorateError('UNREACHABLE', error.message) : error);
+    else if (reason === 'DEADLINE_EXCEEDED') this.noteOutage(new QuorateError('UNREACHABLE', error.message));
+    else this.noteOutage(error, false, retryAfterMs);
     return retry;
   }
 
@@ -457,12 +458,15 @@ export class ResumableWatch<Req extends object, Res extends WatchResponse, Item,
     return true;
   }
 
-  /** Reports a rejection at once, and other failures once they last. `starting` reports a watch that has not started. */
-  private noteOutage(error: QuorateError, isRejection = false): void {
+  /**
+   * Reports a rejection at once, and other failures once they last, or are certain to. `starting` reports a watch that has
+   * not started.
+   */
+  private noteOutage(error: QuorateError, isRejection = false, retryAfterMs = 0): void {
     const now = performance.now();
     this.outage = { error, since: this.outage?.since ?? now };
-    const isLasting =
-      (this.hasStarted || this.hasDelivered) && now - this.outage.since > this.connection.tuning.watchQuietMs;
+    const outageMs = now + retryAfterMs - this.outage.since;
+    const isLasting = (this.hasStarted || this.hasDelivered) && outageMs > this.connection.tuning.watchQuietMs;
     this.isRejected ||= isRejection;
     if (!isRejection && (this.isRejected || !isLasting)) return;
     if (this.sink && !this.sink.reportsStalls) this.connection.stalls.add(this, error);
