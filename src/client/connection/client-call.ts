@@ -138,7 +138,7 @@ export class ClientCall<Res extends RpcResponse, Result> implements WaitingCall 
     if (attempts.some((each) => each.call?.isArriving && now - each.subchannel.receivedAt < hedgeAfterMs)) return;
     const isSmall = this.request.length <= smallBytes && this.procedure.hedgeAfterMs === undefined;
     if (isSmall && !this.pause) {
-      endpoint.relieve();
+      endpoint.openSpareIfCongested();
       const hasMoved = confirmedAt > startedAt && current.state === 'good' && endpoint.state !== 'good';
       const to = hasMoved ? current : endpoint;
       if (

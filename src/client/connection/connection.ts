@@ -121,7 +121,6 @@ export class Connection {
       onMembershipChange: () => this.refreshMembers(),
       onExcess: () => rebalances && this.rebalancer.onExcess(),
       onChange: (endpoint) => this.selector.update(endpoint),
-      onReconnected: (endpoint) => endpoint === this.selector.current && this.selector.notify(),
     });
     this.selector = opaque(new Selector(this));
     this.timeoutMs = milliseconds(options.timeoutMs ?? 10_000, 'timeoutMs');

@@ -21,7 +21,6 @@ export interface EndpointSetHost {
   onExcess(): void;
   /** Called when there is new evidence about an endpoint, or a new connection to it. */
   onChange(endpoint: Endpoint): void;
-  onReconnected(endpoint: Endpoint): void;
 }
 
 export class EndpointSet {
@@ -112,7 +111,6 @@ export class EndpointSet {
       open: () => host.open(address, arrange),
       onHeader: (header, previous) => this.onHeader(endpoint, header, previous),
       onChange: () => host.onChange(endpoint),
-      onReconnected: () => host.onReconnected(endpoint),
     });
     return endpoint;
   }
@@ -132,7 +130,8 @@ export class EndpointSet {
     this.cluster.note(from.address, from.cluster, header.staleMs > 0);
     for (const endpoint of this.all) {
       if (this.isConfigured(endpoint) || endpoint.cluster === undefined) continue;
-      if ((this.cluster.verdictOn(endpoint.cluster) === 'other') !== (endpoint.state === 'foreign')) endpoint.doubt();
+      if ((this.cluster.verdictOn(endpoint.cluster) === 'other') !== (endpoint.state === 'foreign'))
+        endpoint.resetState();
     }
     this.host.onChange(from);
   }

@@ -23,8 +23,6 @@ export interface EndpointHost {
   onHeader(header: ResponseHeader, previous: ResponseHeader | undefined): void;
   /** Called for all evidence, except while a good endpoint stays good. */
   onChange(): void;
-  /** Called when another connection has become the main one. */
-  onReconnected(): void;
 }
 
 /** The errors that concern a member or its connection, and not one request. */
@@ -58,7 +56,7 @@ export class Endpoint {
   /** A second connection. It takes the calls while the main one is congested, or replaces it if it finds a better member. */
   private spare: Subchannel | undefined;
   private spareAt = never;
-  /** Both are reused, because a closed transport cancels its calls. */
+  /** The two subchannels are reused, because closing a transport would cancel its calls. */
   private readonly subchannels: Subchannel[] = [];
 
   constructor(
@@ -97,7 +95,7 @@ export class Endpoint {
 
   /**
    * @param sentAt when the request was sent
-   * @param ageMs the age of the member's data. Unless this is given, one as short as an election leaves it good.
+   * @param ageMs overrides the header's age. An age in the header that is as short as an election leaves the endpoint good.
    */
   onResponse(header: ResponseHeader | null | undefined, sentAt: number, ageMs?: number): void {
     const [now, previous] = [performance.now(), this.header];
@@ -112,7 +110,7 @@ export class Endpoint {
     this.currentAt = now - staleMs;
     if (this.state === 'good' && staleMs <= limitMs) return;
     // A stuck member may still complete the requests that came before the failed one.
-    if (this.state !== 'down' || sentAt >= this.checkedAt) this.become(staleMs > 0 ? 'stale' : 'good');
+    if (this.state !== 'down' || sentAt >= this.checkedAt) this.setState(staleMs > 0 ? 'stale' : 'good');
   }
 
   /** @param error DEADLINE_EXCEEDED if a response is overdue */
@@ -121,37 +119,38 @@ export class Endpoint {
     // A member without a quorum lets requests time out.
     const isExpected = this.state === 'stale' && performance.now() - this.heardAt < this.host.tuning.watchQuietMs;
     if (this.state === 'foreign' || (reason === 'DEADLINE_EXCEEDED' && isExpected)) return;
-    if (reason === 'NO_QUORUM') this.become('stale');
-    else if (downReasons.has(reason)) this.become('down', error);
+    if (reason === 'NO_QUORUM') this.setState('stale');
+    else if (downReasons.has(reason)) this.setState('down', error);
   }
 
   /** Discards the evidence so far, without moving the client. */
-  doubt(): void {
+  resetState(): void {
     this.state = 'unknown';
   }
 
   /** Call this repeatedly while a call or keep-alive is late. If a probe is late too, it opens the second connection. */
-  relieve(): void {
+  openSpareIfCongested(): void {
     const { probedAt, congestedAt } = this.main;
-    if (probedAt !== undefined && congestedAt - probedAt >= spareAfterMs + this.roundTripMs) this.openSpare();
+    const isLate = probedAt !== undefined && congestedAt - probedAt >= spareAfterMs + this.roundTripMs;
+    if (isLate && this.openSpare()) this.host.onChange();
   }
 
-  /** Looks for a better member behind a load balancer, which sends new connections to ready members, but closes no old ones. */
-  redial(): void {
-    this.openSpare((spare, result) => {
-      const { header } = result;
-      if (this.state === 'good' || !header || !this.isUsable(result)) return;
-      if (header.memberId && header.memberId === this.header?.memberId) return;
-      this.spare = this.opened;
-      this.opened = spare;
-      this.closeSpare();
-      this.onResponse(header, performance.now());
-      this.host.onReconnected();
-    });
+  /**
+   * Opens the second connection, and returns whether it has. Behind a load balancer, which sends new connections to ready
+   * members but closes no old ones, it may find a better member.
+   */
+  openSpare(): boolean {
+    const now = performance.now();
+    const isBusy = this.quickest === this.spare || this.spare?.probedAt !== undefined;
+    if (!this.opened?.isConnected || isBusy || now - this.spareAt < this.host.tuning.deniedMs) return false;
+    this.closeSpare();
+    [this.spare, this.spareAt] = [this.open(), now];
+    this.spare.probe();
+    return true;
   }
 
   /** Call this repeatedly while there is a second connection. It is closed once it has no purpose. */
-  tend(): void {
+  closeSpareIfUnused(): void {
     this.main.observe();
     const isOpening =
       this.spare?.probedAt !== undefined && performance.now() - this.spareAt < this.host.tuning.watchQuietMs;
@@ -173,23 +172,10 @@ export class Endpoint {
     if (unused) return unused;
     const subchannel: Subchannel = new Subchannel(this.host.open(), this.verification, (result, sentAt) => {
       if (subchannel === this.opened) this.onProbed(result, sentAt);
+      else if (subchannel === this.spare) this.onSpareProbed(result);
     });
     this.subchannels.push(subchannel);
     return subchannel;
-  }
-
-  /** Its failure says nothing about the endpoint, because a member may limit the connections of a client. */
-  private openSpare(done?: (spare: Subchannel, result: ProbeResult) => void): void {
-    const now = performance.now();
-    if (!this.opened?.isConnected || this.quickest !== this.opened || now - this.spareAt < this.host.tuning.deniedMs)
-      return;
-    if (this.spare?.probedAt !== undefined) return;
-    this.closeSpare();
-    const spare = this.open();
-    [this.spare, this.spareAt] = [spare, now];
-    spare.probe();
-    if (done) spare.probe((result) => done(spare, result));
-    else this.host.onChange();
   }
 
   private closeSpare(): void {
@@ -201,12 +187,12 @@ export class Endpoint {
     return result !== undefined && !result.header?.staleMs && !this.problemWith(result);
   }
 
-  /** Whatever else rejects the probe will explain that to a call too. */
+  /** Ignores errors that concern only the probe. A call gets its own error in that case. */
   private problemWith(result: ProbeResult): QuorateError | undefined {
-    const objection = this.verification.objection(result);
-    const failure = objection ?? result.failure;
+    const rejection = this.verification.rejectionOf(result);
+    const failure = rejection ?? result.failure;
     const error = failure && failureOf(failure, this.address).error;
-    return objection || (error && downReasons.has(error.reason)) ? error : undefined;
+    return rejection || (error && downReasons.has(error.reason)) ? error : undefined;
   }
 
   private onProbed(result: ProbeResult, sentAt: number): void {
@@ -214,10 +200,20 @@ export class Endpoint {
     if (header?.clusterId) this.cluster = clusterOf(header);
     const problem = this.problemWith(result);
     if (!problem) this.onResponse(header, sentAt);
-    else this.become(problem.message.endsWith(otherClusterText) ? 'foreign' : 'down', problem);
+    else this.setState(problem.message.endsWith(otherClusterText) ? 'foreign' : 'down', problem);
   }
 
-  private become(state: EndpointState, failure?: QuorateError): void {
+  /** A failure says nothing about the endpoint, because a member may limit the connections of a client. */
+  private onSpareProbed(result: ProbeResult): void {
+    const { header } = result;
+    if (this.state === 'good' || this.state === 'unknown' || !header || !this.isUsable(result)) return;
+    if (header.memberId && header.memberId === this.header?.memberId) return;
+    [this.opened, this.spare] = [this.spare, this.opened];
+    this.closeSpare();
+    this.onResponse(header, performance.now());
+  }
+
+  private setState(state: EndpointState, failure?: QuorateError): void {
     [this.state, this.failure, this.checkedAt] = [state, failure, performance.now()];
     this.host.onChange();
   }

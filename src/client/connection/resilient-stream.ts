@@ -169,13 +169,10 @@ export class ResilientStream<Res extends RpcResponse, Stream extends ResponseStr
       this.wait = undefined;
       if (!owner.isIdle?.()) this.open(retry === 'now' ? endpoint : undefined);
     };
+    const minDelayMs = retry === 'rejected' ? connection.tuning.deniedMs : failure.retryAfterMs;
     if (retry === 'now' || (retry === 'elsewhere' && !this.hasTriedAll)) resume();
     // This timer keeps the process alive, because a caller is waiting and no stream is open.
-    else
-      this.setTimer(
-        this.backoff.next(retry === 'rejected' ? connection.tuning.deniedMs : failure.retryAfterMs),
-        resume,
-      );
+    else this.setTimer(this.backoff.next(minDelayMs), resume);
   }
 
   close(): void {
@@ -218,7 +215,10 @@ export class ResilientStream<Res extends RpcResponse, Stream extends ResponseStr
     const { selector, tuning } = this.connection;
     if (selector.current.state !== 'good') return;
     if (performance.now() - openedAt < tuning.deniedMs) return;
-    this.fail({ error: new QuorateError('NO_QUORUM', `${this.endpoint.address} has no quorum`), retry: 'elsewhere' }, false);
+    this.fail(
+      { error: new QuorateError('NO_QUORUM', `${this.endpoint.address} has no quorum`), retry: 'elsewhere' },
+      false,
+    );
   }
 
   private subchannelAt(endpoint: Endpoint): Subchannel {
@@ -262,10 +262,10 @@ export class ResilientStream<Res extends RpcResponse, Stream extends ResponseStr
     });
   }
 
+  /** Returns when to start looking for congestion on the connection. */
   private observeAt({ since, timeoutMs }: Expectation): number {
-    return (
-      since + (this.owner.isUrgent ? Math.min(lateMs, timeoutMs / 2) : Math.max(timeoutMs - observeMs, timeoutMs / 2))
-    );
+    if (this.owner.isUrgent) return since + Math.min(lateMs, timeoutMs / 2);
+    return since + Math.max(timeoutMs - observeMs, timeoutMs / 2);
   }
 
   private check(): void {
@@ -281,7 +281,7 @@ export class ResilientStream<Res extends RpcResponse, Stream extends ResponseStr
     const isOverdue = Math.min(now, this.observedAt + 2 * this.connection.tuning.sweepMs) >= since + timeoutMs;
     this.observedAt = now;
     subchannel.observe();
-    if (owner.isUrgent) endpoint.relieve();
+    if (owner.isUrgent) endpoint.openSpareIfCongested();
     const isQueued = now - subchannel.congestedAt < timeoutMs;
     if (subchannel !== this.subchannelAt(endpoint)) this.reopen();
     else if (!isOverdue || (isQueued && now < lastChanceAt)) this.expect();
@@ -301,12 +301,8 @@ export class ResilientStream<Res extends RpcResponse, Stream extends ResponseStr
   private drop(isMove: boolean): void {
     const { stream } = this;
     this.timer?.cancel();
-    [this.stream, this.subchannel, this.wait, this.timerAt] = [
-      undefined,
-      undefined,
-      undefined,
-      Number.POSITIVE_INFINITY,
-    ];
+    this.timerAt = Number.POSITIVE_INFINITY;
+    this.stream = this.subchannel = this.wait = undefined;
     this.owner.onLost(isMove);
     stream?.cancel();
   }

@@ -1,6 +1,6 @@
 /**
- * Owns the current endpoint, which calls try first and streams follow. While that is not good, it has the endpoints
- * probed, and their states decide where the client goes.
+ * Owns the current endpoint, which calls try first and streams follow. While that is not good, it probes the
+ * endpoints, and their states decide where the client goes.
  */
 import { assert } from '../../base/assert.js';
 import { warn } from '../warnings.js';
@@ -44,7 +44,7 @@ export class Selector implements WaitingCall {
   private changedAt = 0;
   private usedAt = Number.NEGATIVE_INFINITY;
   /** True if another endpoint than the current one may have a connection. */
-  private hasOthers = false;
+  private hasOtherConnections = false;
   private readonly warned = new Set<string>();
 
   constructor(private readonly connection: Connection) {
@@ -88,7 +88,7 @@ export class Selector implements WaitingCall {
     if (from.state !== 'good' || !endpoints.all.includes(from)) {
       const isOld = ({ state, heardAt, checkedAt }: Endpoint) =>
         (state === 'good' || state === 'stale') && now - Math.max(heardAt, checkedAt) > tuning.watchQuietMs;
-      for (const endpoint of endpoints.all) if (endpoint !== from && isOld(endpoint)) endpoint.doubt();
+      for (const endpoint of endpoints.all) if (endpoint !== from && isOld(endpoint)) endpoint.resetState();
       const to = best(this.inOrder()) ?? from;
       // An untried endpoint keeps its turn until another is known to be better.
       if (to !== from && !(from.state === 'unknown' && to.state === 'unknown' && endpoints.all.includes(from))) {
@@ -97,26 +97,17 @@ export class Selector implements WaitingCall {
         log.info({ from: from.address, to: to.address, why }, 'failed over to another member');
       }
     }
-    this.hasOthers ||= changed !== undefined && changed !== this.current;
+    this.hasOtherConnections ||= changed !== undefined && changed !== this.current;
     this.announce();
     connection.startup.check();
-    if (this.isSearching || this.hasOthers || changed?.hasSpare) connection.waiting.add(this);
+    if (this.isSearching || this.hasOtherConnections || changed?.hasSpare) connection.waiting.add(this);
     if (changed === this.current && changed.state === 'stale' && this.isSearching) this.probeNext(now);
   }
 
-  /** Has the streams reopened, if they use a connection that their endpoint has replaced. */
-  notify(): void {
-    this.confirmedAt = performance.now();
-    // A stream must not move while it handles a response.
-    queueMicrotask(() => {
-      for (const follower of [...this.followers]) follower.follow();
-    });
-  }
-
-  /** Has the current endpoint checked soon, for a program that starts and cannot wait long. */
-  hurry(): void {
+  /** Checks the current endpoint soon, for a program that starts and cannot wait long. */
+  probeSoon(): void {
     if (this.connection.closed) return;
-    if (this.current.state === 'good') this.current.doubt();
+    if (this.current.state === 'good') this.current.resetState();
     this.search = undefined;
     this.changedAt = this.movedAt = performance.now();
     this.probeNext(this.movedAt);
@@ -127,16 +118,16 @@ export class Selector implements WaitingCall {
     const { endpoints, startup, tuning, waiting } = this.connection;
     if (startup.isWaiting) this.current.main.observe();
     const busy = endpoints.all.filter(({ hasSpare }) => hasSpare);
-    for (const endpoint of busy) endpoint.tend();
+    for (const endpoint of busy) endpoint.closeSpareIfUnused();
     if (this.isSearching) this.probeNext(now);
     else this.endSearch();
     if (this.search || busy.length > 0 || startup.isWaiting) return;
     // A client that may move again keeps its connections for a while, so that overloaded members get no further ones.
-    if (this.hasOthers && now - this.changedAt < tuning.watchQuietMs) return;
+    if (this.hasOtherConnections && now - this.changedAt < tuning.watchQuietMs) return;
     const isUsed = (endpoint: Endpoint) =>
       endpoint === this.current || [...this.followers].some((each) => each.uses(endpoint));
-    if (this.hasOthers) for (const endpoint of endpoints.all) if (!isUsed(endpoint)) endpoint.disconnect();
-    this.hasOthers = false;
+    if (this.hasOtherConnections) for (const endpoint of endpoints.all) if (!isUsed(endpoint)) endpoint.disconnect();
+    this.hasOtherConnections = false;
     waiting.delete(this);
   }
 
@@ -158,19 +149,20 @@ export class Selector implements WaitingCall {
     const { current, connection } = this;
     const { endpoints, startup, tuning } = connection;
     this.search ??= { startedAt: now, probed: new Set() };
-    const isOnTrial = current.state === 'unknown';
-    if (isOnTrial && now - this.movedAt < probeAfterMs) return;
+    const isUnconfirmed = current.state === 'unknown';
+    if (isUnconfirmed && now - this.movedAt < probeAfterMs) return;
     // A member may be reachable, and only hold a request until an election ends, or be sending a snapshot.
     const silenceAt = ({ main }: Endpoint) => now - Math.max(main.probedAt ?? now, main.receivedAt);
-    if (isOnTrial) current.main.observe();
-    let silentMs = isOnTrial ? silenceAt(current) : Number.POSITIVE_INFINITY;
+    if (isUnconfirmed) current.main.observe();
+    let silentMs = isUnconfirmed ? silenceAt(current) : Number.POSITIVE_INFINITY;
     for (const endpoint of this.inOrder()) {
-      const isUntried = isOnTrial && endpoint !== current && !endpoint.hasResponded;
+      const isUntried = isUnconfirmed && endpoint !== current && !endpoint.hasResponded;
       const neededMs = endpoint.hasResponded && !current.hasResponded ? failbackMs : patienceMs;
       if ((endpoint !== current && silentMs < neededMs) || (isUntried && !startup.isWaiting)) continue;
       // Each rejected connection costs a member a TLS handshake, and the streams retry by themselves.
-      if (endpoint.failure?.reason === 'CONNECTION_REJECTED' && now - endpoint.checkedAt < tuning.watchQuietMs) continue;
-      if (endpoint.state !== 'unknown' && endpoints.mayBeShared(endpoint)) endpoint.redial();
+      if (endpoint.failure?.reason === 'CONNECTION_REJECTED' && now - endpoint.checkedAt < tuning.watchQuietMs)
+        continue;
+      if (endpoint.state !== 'unknown' && endpoints.mayBeShared(endpoint)) endpoint.openSpare();
       this.probeIfDue(endpoint, this.search, now);
       if (isUntried && endpoint.state === 'unknown') silentMs = Math.min(silentMs, silenceAt(endpoint));
     }
@@ -195,16 +187,26 @@ export class Selector implements WaitingCall {
   }
 
   private moveTo(endpoint: Endpoint): void {
-    [this.current, this.movedAt, this.announced, this.hasOthers] = [endpoint, performance.now(), undefined, true];
+    [this.current, this.movedAt, this.announced, this.hasOtherConnections] = [
+      endpoint,
+      performance.now(),
+      undefined,
+      true,
+    ];
   }
 
-  /** A stream that works is not given up for an endpoint that has yet to respond. */
+  /** Sends the streams to the current endpoint once it has responded. Until then, their old streams may still work. */
   private announce(): void {
     const { announced } = this;
     const { state } = this.current;
     if (state === 'unknown' || state === announced) return;
     this.announced = state;
-    if (state === 'good' || (state === 'stale' && announced !== 'good')) this.notify();
+    if (state !== 'good' && (state !== 'stale' || announced === 'good')) return;
+    this.confirmedAt = performance.now();
+    // A stream must not move while it handles a response.
+    queueMicrotask(() => {
+      for (const follower of [...this.followers]) follower.follow();
+    });
   }
 
   private onForeign(endpoint: Endpoint): void {

@@ -70,7 +70,7 @@ export class Startup {
     if (isFirst && !isOngoing) this.since = startedAt;
     waitUntil(startedAt + ms);
     this.waiters.add(onOutage);
-    if (isFirst) selector.hurry();
+    if (isFirst) selector.probeSoon();
     this.check();
     return { cancel };
   }

@@ -35,7 +35,7 @@ export class Subchannel {
   /** When the newest answered probe was sent. Any response that the member had by then has begun to arrive. */
   clearedAt = never;
   private sampled = { at: never, bytesRead: 0 };
-  private shown: { readonly connection: unknown; readonly result: ProbeResult } | undefined;
+  private lastProbe: { readonly connection: unknown; readonly result: ProbeResult } | undefined;
   /** The probes in flight, for calls that are pinned and for those that are not. */
   private readonly probes = new Map<boolean, Probe>();
 
@@ -56,7 +56,9 @@ export class Subchannel {
 
   /** The result of the last probe on the open connection. */
   get result(): ProbeResult | undefined {
-    return this.isConnected && this.shown?.connection === this.transport.connection ? this.shown?.result : undefined;
+    return this.isConnected && this.lastProbe?.connection === this.transport.connection
+      ? this.lastProbe?.result
+      : undefined;
   }
 
   /** Call this repeatedly while a response is late. If data is arriving, a probe finds out whether it holds up others. */
@@ -152,8 +154,8 @@ export class Subchannel {
     const { verification } = this;
     if (!verification.appliesTo(call)) return undefined;
     const { result } = this;
-    if (result && !verification.objection(result)) return undefined;
-    return this.probe((probed) => then(verification.objection(probed, call)), call.isPinned);
+    if (result && !verification.rejectionOf(result)) return undefined;
+    return this.probe((probed) => then(verification.rejectionOf(probed, call)), call.isPinned);
   }
 
   /** A Logout without a session changes nothing. It is the one RPC that returns a header to anyone, without a quorum. */
@@ -163,20 +165,14 @@ export class Subchannel {
       this.sample();
       this.probes.delete(isPinned);
       const result = { failure: failure ?? undefined, header: response?.header ?? undefined };
-      this.shown = { connection: this.transport.connection, result };
+      this.lastProbe = { connection: this.transport.connection, result };
       this.clearedAt = probe.sentAt;
       this.onProbed(result, probe.sentAt);
       for (const waiter of probe.waiters) waiter(result);
     };
-    const call = this.transport.unary(
-      authService.logout,
-      Buffer.alloc(0),
-      {},
-      Number.POSITIVE_INFINITY,
-      onEnd,
-      isPinned,
-    );
-    const probe: Probe = { waiters: new Set(), call, sentAt: performance.now(), bytesRead: this.transport.bytesRead };
+    const { transport } = this;
+    const call = transport.unary(authService.logout, Buffer.alloc(0), {}, Number.POSITIVE_INFINITY, onEnd, isPinned);
+    const probe: Probe = { waiters: new Set(), call, sentAt: performance.now(), bytesRead: transport.bytesRead };
     this.probes.set(isPinned, probe);
     return probe;
   }

@@ -41,7 +41,7 @@ export class Verification {
   }
 
   /** Returns the failure of a call that must not follow this probe. */
-  objection({ failure, header }: ProbeResult, call?: Call): CallFailure | undefined {
+  rejectionOf({ failure, header }: ProbeResult, call?: Call): CallFailure | undefined {
     const expected = this.expected();
     // Operators must be able to see a member that has lost its data.
     const isStatus = call?.isPinned && call.path === clusterService.status.path;

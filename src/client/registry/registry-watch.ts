@@ -51,8 +51,6 @@ export interface FollowerOptions {
     | undefined;
   /** The checksum of the instances that the consumer already has. */
   readonly sum?: InstanceChecksum | undefined;
-  /** See WatchProtocol. */
-  readonly isContinued?: boolean | undefined;
 }
 
 /** @param subscriber The name under which the watch acknowledges changes. If undefined, drains do not wait for it. */
@@ -60,7 +58,7 @@ export function registryFollower(
   connection: Connection,
   selection: RegistrySelection,
   subscriber: string | undefined,
-  { settings, sum = new InstanceChecksum(), isContinued = false }: FollowerOptions = {},
+  { settings, sum = new InstanceChecksum() }: FollowerOptions = {},
 ): RegistryFollower {
   const { namespace } = selection;
   const services = list(selection.services ?? [], 'services');
@@ -92,7 +90,6 @@ export function registryFollower(
       conflated: changes.conflated,
     }),
     sum,
-    isContinued,
     allowsStale,
     feedback: subscriber === undefined ? undefined : new Acknowledger(connection, subscriber, !!selection.selector),
     // Drains wait only for events that may take an instance out of service.

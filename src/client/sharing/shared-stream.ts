@@ -43,7 +43,7 @@ export class SharedStream implements WatchSink<RegistryEvent> {
     this.sum = sums.length > 0 ? InstanceChecksum.of(sums, new Set(services)) : new InstanceChecksum();
     const skip = watches.filter(({ onSettings }) => !onSettings).map(({ service }) => service);
     const settings = skip.length < services.length ? { skip, onSettings: this.onSettings } : undefined;
-    const options = { settings, sum: this.sum, isContinued: this.isShared };
+    const options = { settings, sum: this.sum };
     const selection = { namespace, services, allowStale: true };
     this.follower = registryFollower(owner.connection, selection, owner.nextSubscriber(), options);
   }

@@ -109,8 +109,6 @@ export interface WatchProtocol<Req extends object, Res extends WatchResponse, It
   changes(revision: number, changes: NonNullable<Res['changes']>): Changes;
   readonly sum?: ContentChecksum<Item, Changes>;
   readonly feedback?: Feedback | undefined;
-  /** True if other watches continue this one after an error. It then does not report that its consumer is leaving. */
-  readonly isContinued?: boolean;
   /** True if the request lets a member without a quorum serve the watch. */
   readonly allowsStale?: boolean;
   /** Called for every response, including those that produce no event. */
@@ -475,7 +473,6 @@ export class ResumableWatch<Req extends object, Res extends WatchResponse, Item,
 
   private end(error: QuorateError | undefined): void {
     const { sink } = this;
-    if (error && this.protocol.isContinued) this.onLost();
     this.close();
     sink?.onEnd(error);
   }

@@ -56,7 +56,7 @@ test('a watch whose login is delayed reports that, and then opens at the current
 
 test('a client without streams stops probing members that have no quorum', async () => {
   const stale = { header: { ...header, staleMs: 9_000 } };
-  let probedAt: number | undefined;
+  let probedAt = 0;
   for (const member of cluster.members) {
     member.onUnary(registryService.listServices, (_, call) => call.respond(stale));
     member.onUnary(authService.logout, (_, call) => {
@@ -64,8 +64,9 @@ test('a client without streams stops probing members that have no quorum', async
       call.respond(stale);
     });
   }
-  await cluster.client({ log }, { deniedMs: 20, watchQuietMs: 300 }).registry.listServices('prod');
-  await until('the probes have ended', () => probedAt !== undefined && performance.now() - probedAt > 600);
+  const { registry } = cluster.client({ log }, { deniedMs: 20, watchQuietMs: 300 });
+  await until('the client probes', () => registry.listServices('prod').then(() => probedAt > 0));
+  await until('the probes have ended', () => performance.now() - probedAt > 600);
 });
 
 test('members that reject the connection get no probes beside the retries of a watch', async () => {

@@ -44,7 +44,7 @@ export const clientBugs: readonly Mutant[] = [
       },
       {
         file: 'src/client/connection/selector.ts',
-        find: 'endpoint.redial();',
+        find: 'endpoint.openSpare();',
         replace: 'void 0;',
       },
     ],
@@ -161,8 +161,8 @@ export const clientBugs: readonly Mutant[] = [
     edits: [
       {
         file: 'src/client/connection/subchannel.ts',
-        find: 'this.isConnected && this.shown?.connection === this.transport.connection',
-        replace: 'this.shown',
+        find: 'this.isConnected && this.lastProbe?.connection === this.transport.connection',
+        replace: 'this.lastProbe',
       },
     ],
     seeds: 4,
@@ -223,7 +223,7 @@ export const clientBugs: readonly Mutant[] = [
     name: 'client-has-one-connection',
     plants: 'A congested connection gets no second one.',
     why: 'A proxy answers the pings by which a member paces its responses.',
-    edits: [{ file: 'src/client/connection/client-call.ts', find: 'endpoint.relieve();', replace: '' }],
+    edits: [{ file: 'src/client/connection/client-call.ts', find: 'endpoint.openSpareIfCongested();', replace: '' }],
     seeds: 4,
     client: true,
     stored: 'thin link to a proxy',
