@@ -232,8 +232,11 @@ export const clientBugs: readonly Mutant[] = [
   {
     name: 'client-streams-stay',
     plants: 'Streams do not follow the selector.',
-    why: 'Only the selector takes a watch away from a member that is cut off.',
-    edits: [{ file: 'src/client/connection/selector.ts', find: 'follower.follow();', replace: 'void follower;' }],
+    why: 'A watch must leave a member that is cut off.',
+    edits: [
+      { file: 'src/client/connection/selector.ts', find: 'follower.follow();', replace: 'void follower;' },
+      { file: 'src/client/connection/resilient-stream.ts', find: 'this.leaveBadMember(openedAt);', replace: 'void 0;' },
+    ],
     seeds: 4,
     client: true,
     stored: "a view's member is cut off",
