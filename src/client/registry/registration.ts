@@ -168,7 +168,9 @@ export class Registration {
         waiting = this.connection.startup.wait(waitMs, () => resolve(false), this.options?.timeoutMs !== undefined);
       });
       if (await Promise.race([failed, unavailable, this.restoring.then(() => true)])) return;
-      this.warn('the cluster is unavailable; registering in the background');
+      // The response may only be queued behind a large one.
+      if (!this.connection.selector.current.isCongested)
+        this.warn('the cluster is unavailable; registering in the background');
       this.setState('lost');
     } catch (error) {
       void this.close();

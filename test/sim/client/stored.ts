@@ -153,7 +153,6 @@ export const stored: readonly Stored[] = [
       link: { ...lan, rttMs: 300 },
       work: [{ ...longLease, retryInBackground: true }],
     }),
-    fails: 'calm',
   },
   {
     title: 'a program registers while a large view loads on a long, thin link',
@@ -165,6 +164,5 @@ export const stored: readonly Stored[] = [
         { ...largeView, at: 0, bytes: 3_300, count: 135 },
       ],
     }),
-    fails: 'calm',
   },
 ];
