@@ -76,7 +76,7 @@ export class Connection {
   readonly waiting: WaitingCalls;
   readonly identity: Identity;
   readonly consumer: ConsumerIdentity;
-  readonly startup = opaque(new Startup(this));
+  readonly startup: Startup = opaque(new Startup(this));
   /** Sends the acknowledgments that no drain waits for. */
   readonly pacer: Pacer;
   readonly stalls = opaque(new Stalls(this));

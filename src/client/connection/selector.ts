@@ -3,12 +3,25 @@
  * endpoints, and their states decide where the client goes.
  */
 import { assert } from '../../base/assert.js';
+import type { Log } from '../../base/log.js';
+import type { Random } from '../../base/random.js';
+import type { Tuning } from '../options.js';
 import { warn } from '../warnings.js';
-import type { Connection } from './connection.js';
 import type { Endpoint, EndpointState } from './endpoint.js';
+import type { EndpointSet } from './endpoint-set.js';
 import { otherClusterWarning } from './known-cluster.js';
 import { best } from './ranking.js';
-import type { WaitingCall } from './waiting.js';
+import type { WaitingCall, WaitingCalls } from './waiting.js';
+
+export interface SelectorHost {
+  readonly endpoints: EndpointSet;
+  readonly waiting: WaitingCalls;
+  readonly startup: { readonly isWaiting: boolean; check(): void };
+  readonly tuning: Tuning;
+  readonly log: Log;
+  readonly random: Random;
+  readonly closed: boolean;
+}
 
 export interface Follower {
   /** Called when a member has responded at a new current endpoint, or on a new connection to it. */
@@ -47,7 +60,7 @@ export class Selector implements WaitingCall {
   private hasOtherConnections = false;
   private readonly warned = new Set<string>();
 
-  constructor(private readonly connection: Connection) {
+  constructor(private readonly connection: SelectorHost) {
     const { all } = connection.endpoints;
     // Start at a random endpoint, so that clients spread across the members.
     const start = connection.random() * all.length;
@@ -162,7 +175,9 @@ export class Selector implements WaitingCall {
       // Each rejected connection costs a member a TLS handshake, and the streams retry by themselves.
       if (endpoint.failure?.reason === 'CONNECTION_REJECTED' && now - endpoint.checkedAt < tuning.watchQuietMs)
         continue;
-      if (endpoint.state !== 'unknown' && endpoints.mayBeShared(endpoint)) endpoint.openSpare();
+      // A connection that has failed is replaced anyway.
+      const hasBadMember = endpoint.state !== 'unknown' && endpoint.failure?.reason !== 'UNREACHABLE';
+      if (hasBadMember && endpoints.mayBeShared(endpoint)) endpoint.openSpare();
       this.probeIfDue(endpoint, this.search, now);
       if (isUntried && endpoint.state === 'unknown') silentMs = Math.min(silentMs, silenceAt(endpoint));
     }
@@ -187,12 +202,10 @@ export class Selector implements WaitingCall {
   }
 
   private moveTo(endpoint: Endpoint): void {
-    [this.current, this.movedAt, this.announced, this.hasOtherConnections] = [
-      endpoint,
-      performance.now(),
-      undefined,
-      true,
-    ];
+    this.current = endpoint;
+    this.movedAt = performance.now();
+    this.announced = undefined;
+    this.hasOtherConnections = true;
   }
 
   /** Sends the streams to the current endpoint once it has responded. Until then, their old streams may still work. */

@@ -3,9 +3,9 @@
  * an outage, the others end at once.
  */
 import { setLongTimeout, type Timer } from '../../base/async/timers.js';
-import type { Connection } from './connection.js';
 import type { Endpoint } from './endpoint.js';
 import { withoutOperation } from './operation.js';
+import type { Selector, SelectorHost } from './selector.js';
 import type { Cancellable } from './transport.js';
 
 /** Failures that are older than this at the start of a wait may be long over. */
@@ -22,7 +22,7 @@ export class Startup {
   private outageUntil = 0;
   private readonly waiters = new Set<() => void>();
 
-  constructor(private readonly connection: Connection) {}
+  constructor(private readonly connection: SelectorHost & { readonly selector: Selector }) {}
 
   get isWaiting(): boolean {
     return this.waiters.size > 0;
