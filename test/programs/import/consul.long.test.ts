@@ -51,7 +51,7 @@ it('copies keys with their flags, and services with nodes and checks', async () 
     {
       Node: { Node: 'localhost' },
       Service: { Port: 80, Tags: ['v1'] },
-      Checks: [{ CheckID: 'serfHealth' }, { CheckID: 'service:web' }],
+      Checks: [{ CheckID: 'serfHealth' }, { CheckID: '_imported:web' }, { CheckID: 'service:web' }],
     },
   ]);
   expect(JSON.parse(terminal.output)).toMatchObject({ same: true, keys: 152 });

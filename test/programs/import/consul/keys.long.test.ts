@@ -186,7 +186,18 @@ it('lists the features that it cannot import', async () => {
   const { code, text } = await test.run('--json');
   const names = JSON.parse(text).notImported.flatMap((finding: { names: string[] }) => finding.names);
   expect(names.sort()).toEqual(
-    ['ACL policies', 'accessor-1', 'dc2', 'lock', 'n1/ping', 'n1/sidecar', 'nearest', 'session-1', 'web'].sort(),
+    [
+      'ACL policies',
+      'accessor-1',
+      'dc2',
+      'lock',
+      'n1/ping',
+      'n1/sidecar',
+      'n1/web',
+      'nearest',
+      'session-1',
+      'web',
+    ].sort(),
   );
   expect(text).not.toContain('marked secret');
   expect(await test.instances('web-proxy')).toEqual([]);
