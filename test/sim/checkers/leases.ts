@@ -5,7 +5,7 @@
 
 import { type Key, type LeaseId, NO_LEASE } from '../../../src/base/ids.js';
 import type { Batch } from '../../../src/core/machine/batch.js';
-import { INSTANCE_OVERRIDE_RETENTION_MS } from '../../../src/core/machine/bounds.js';
+import { INSTANCE_OVERRIDE_RETENTION_MS, MAINTENANCE_RETENTION_MS } from '../../../src/core/machine/bounds.js';
 import type { Command } from '../../../src/core/machine/commands/all.js';
 import type { ApplyResult, LeaseState, RevisionChanges, Write } from '../../../src/core/machine/types.js';
 import { mayHaveAgent } from '../../../src/core/model/agent-record.js';
@@ -121,7 +121,8 @@ export class Leases {
     const shortened = ofMachine && before !== undefined && deadline < before.deadline;
     if (deadline !== clock + ttlMs && !shortened)
       this.world.violated('leases', `lease ${id} of ${ttlMs} ms was renewed at ${clock} until ${deadline}`);
-    if (ofMachine && before !== undefined && !shortened && ttlMs !== INSTANCE_OVERRIDE_RETENTION_MS)
+    const isOverride = ttlMs === INSTANCE_OVERRIDE_RETENTION_MS || ttlMs === MAINTENANCE_RETENTION_MS;
+    if (ofMachine && before !== undefined && !shortened && !isOverride)
       this.world.violated('leases', `lease ${id} is internal to the state machine, but was renewed`);
     this.known.set(id, { ttlMs, deadline, renewedAt: clock, ofMachine });
   }
