@@ -91,6 +91,12 @@ export class ProbedChannel {
     const call = new InterceptingCall(nextCall(options), {
       start: (metadata, _listener, start) =>
         start(metadata, {
+          onReceiveMetadata: (headers, next) => {
+            // grpc-js reports a proxy's HTTP error only once both sides have ended the stream.
+            const isGrpc = String(headers.get('content-type')).startsWith('application/grpc');
+            if (!isGrpc && options.method_definition.requestStream) call.halfClose();
+            next(headers);
+          },
           onReceiveMessage: (message, next) => {
             // A unary call that ends without a response reports a null message.
             if (message !== null) this.heardAt = performance.now();

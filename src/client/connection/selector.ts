@@ -39,7 +39,7 @@ const probeAfterMs = 200;
 /** How long a probe must be met with silence before the next endpoint gets one. */
 const patienceMs = 750;
 /** The same between an address that may be unreachable and one that is known to work. */
-const failbackMs = 100;
+const failbackMs = 50;
 
 export class Selector implements WaitingCall {
   current: Endpoint;
@@ -187,7 +187,10 @@ export class Selector implements WaitingCall {
   private probeIfDue(endpoint: Endpoint, { startedAt, probed }: Search, now: number): void {
     const { deniedMs, watchQuietMs } = this.connection.tuning;
     const { main, state, checkedAt } = endpoint;
-    const intervalMs = state === 'unknown' ? 0 : Math.min(deniedMs, Math.max(probeAfterMs, (now - startedAt) / 2));
+    // At an address that may drop every packet, a lease would not survive many slow rounds.
+    const isUrgent = !this.current.hasResponded && endpoint.hasResponded && now - startedAt < watchQuietMs;
+    const grownMs = isUrgent ? 0 : Math.min(deniedMs, (now - startedAt) / 2);
+    const intervalMs = state === 'unknown' ? 0 : Math.max(probeAfterMs, grownMs);
     const isDue = main.probedAt === undefined ? now - checkedAt >= intervalMs : now - main.probedAt >= watchQuietMs;
     if (!isDue || (main.probedAt !== undefined && endpoint.isCongested)) return;
     probed.add(endpoint);
