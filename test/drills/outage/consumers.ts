@@ -97,7 +97,9 @@ function library([name, command]: [string, Launch]): OutageConsumer {
       for (const kind of host === first?.host ? ['cache', 'services'] : ['cache'])
         if (first) cpSync(fileOf(first.port, kind), fileOf(port, kind), { recursive: true });
       first ??= { host, port };
-      const greeter = new Greeter(command, port, directory, { ...start.env, QUORATE_SERVICE: service });
+      // The drill calls the greeter on loopback.
+      const env = { ...start.env, QUORATE_SERVICE: service, QUORATE_ADDRESS: '127.0.0.1' };
+      const greeter = new Greeter(command, port, directory, env);
       killOnStop(start, greeter.child);
       await until(`${name} has started`, () => greeter.get(), 60_000, 250).catch((error) => {
         throw new Error(`${error.message}: ${greeter.log().slice(-500)}`);
