@@ -17,7 +17,7 @@ import { anonymousMetadata } from '../auth/identity.js';
 import type { Connection } from '../connection/connection.js';
 import { timedOut } from '../connection/endpoint.js';
 import { type Expectation, ResilientStream, type Retry, type StreamOwner } from '../connection/resilient-stream.js';
-import type { Subchannel } from '../connection/subchannel.js';
+import { type Subchannel, smallBytes } from '../connection/subchannel.js';
 import type { DuplexStream } from '../connection/transport.js';
 import type { WaitingCall } from '../connection/waiting.js';
 import { type Failure, identityChangedInDoubt, inDoubt } from '../errors.js';
@@ -83,6 +83,11 @@ export class BulkCall implements StreamOwner<BulkWriteResponse, Stream>, Waiting
   /** True if so little is in flight that a partly filled packet should be sent right away. */
   get isQuiet(): boolean {
     return !this.packets.hasUnsent && this.packets.inFlight < 2;
+  }
+
+  /** A large upload may be the cause of the congestion, and would only start again on the second connection. */
+  get isUrgent(): boolean {
+    return this.packets.all.reduce((bytes, { operations }) => bytes + operations.length, 0) <= smallBytes;
   }
 
   /** Queues a packet. Call send() to transmit it. */

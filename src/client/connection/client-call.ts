@@ -14,7 +14,7 @@ import type { Connection } from './connection.js';
 import { type Endpoint, timedOut } from './endpoint.js';
 import { opaque } from './opaque.js';
 import { withOperation } from './operation.js';
-import { lateMs, type Subchannel } from './subchannel.js';
+import { lateMs, type Subchannel, smallBytes } from './subchannel.js';
 import type { UnaryCall } from './transport.js';
 import type { WaitingCall } from './waiting.js';
 
@@ -48,9 +48,6 @@ interface Attempt {
   readonly shown: SentMetadata;
   call: UnaryCall | undefined;
 }
-
-/** A copy of a larger request would compete with the original. */
-const smallBytes = 16 * 1024;
 
 export class ClientCall<Res extends RpcResponse, Result> implements WaitingCall {
   /** Sent in addition to the credentials. */
@@ -136,21 +133,20 @@ export class ClientCall<Res extends RpcResponse, Result> implements WaitingCall 
     const { current, confirmedAt } = connection.selector;
     const { hedgeAfterMs } = connection.tuning;
     if (attempts.some((each) => each.call?.isArriving && now - each.subchannel.receivedAt < hedgeAfterMs)) return;
-    const isSmall = this.request.length <= smallBytes && this.procedure.hedgeAfterMs === undefined;
-    if (isSmall && !this.pause) {
-      endpoint.openSpareIfCongested();
-      const hasMoved = confirmedAt > startedAt && current.state === 'good' && endpoint.state !== 'good';
-      const to = hasMoved ? current : endpoint;
-      if (
-        attempts.every((each) => each.subchannel !== to.quickest) &&
-        (hasMoved || to.isCongested || confirmedAt > startedAt)
-      ) {
-        this.attempt(to);
-        return;
-      }
+    const isQuick = this.procedure.hedgeAfterMs === undefined;
+    const isSmall = isQuick && this.request.length <= smallBytes;
+    // A large request first gets its time to upload.
+    const isSent = isSmall || (isQuick && now >= this.hedgeAt - hedgeAfterMs);
+    if (isSmall) endpoint.openSpareIfCongested();
+    const isConfirmed = confirmedAt > startedAt && current.state === 'good';
+    const to = isConfirmed && endpoint.state !== 'good' ? current : endpoint;
+    const isNew = attempts.every((each) => each.subchannel !== to.quickest);
+    if (isSent && isNew && !this.pause && (isConfirmed || (isSmall && to.isCongested))) {
+      this.attempt(to);
+      return;
     }
     // A copy that has reached the same member at another address is not worth another wait.
-    const twins = attempts.map((each) => each.endpoint).filter((each) => isSmall && each.sharesMemberWith(endpoint));
+    const twins = attempts.map((each) => each.endpoint).filter((each) => isSent && each.sharesMemberWith(endpoint));
     if (now < this.hedgeAt && (twins.length === 0 || !this.next([]))) return;
     // A probe that was sent when the response was almost due, and has been answered, shows that the member is stuck.
     const isQueued = now - subchannel.congestedAt < hedgeAfterMs && subchannel.clearedAt < this.hedgeAt - 2 * lateMs;

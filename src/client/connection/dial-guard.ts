@@ -6,36 +6,53 @@ import { ChannelCredentials, type experimental } from '@grpc/grpc-js';
 type ConnectorArguments = Parameters<ChannelCredentials['_createSecureConnector']>;
 
 export class DialGuard {
-  private controller = newController();
+  /** By IP address. */
+  private readonly controllers = new Map<string, AbortController>();
+  /** The IP addresses of the sockets that have completed their handshake since the last release. */
+  private readonly securedHosts = new Set<string>();
 
   /** @param onConnected called for each TCP connection, before any handshake */
   constructor(private readonly onConnected?: (socket: Socket) => void) {}
 
   /** Makes `abort()` apply to the sockets for this address. grpc-js passes an address to `net.connect` as its options. */
   guardAddress(address: experimental.SubchannelAddress): experimental.SubchannelAddress {
-    return Object.defineProperty({ ...address }, 'signal', { enumerable: true, get: () => this.controller.signal });
+    const host = 'host' in address ? address.host : '';
+    const get = (): AbortSignal => {
+      const controller = this.controllers.get(host) ?? newController();
+      this.controllers.set(host, controller);
+      return controller.signal;
+    };
+    return Object.defineProperty({ ...address }, 'signal', { enumerable: true, get });
   }
 
   /** @param onSecured called after any handshake, with the socket that carries HTTP/2 */
   guardCredentials(credentials: ChannelCredentials, onSecured?: (socket: Socket) => void): ChannelCredentials {
-    return new GuardedCredentials(credentials, this.onConnected, onSecured);
+    return new GuardedCredentials(credentials, this.onConnected, (socket) => {
+      this.securedHosts.add(socket.remoteAddress ?? '');
+      onSecured?.(socket);
+    });
   }
 
-  /** Exempts the sockets so far from `abort()`, so that their calls can finish. */
+  /**
+   * Exempts the connected sockets from `abort()`, so that their calls can finish. Attempts at a name's other addresses may
+   * still hang. If an address is spelled in another way than its socket's, all are exempt.
+   */
   release(): void {
-    this.controller = newController();
+    const known = [...this.securedHosts].filter((host) => this.controllers.delete(host));
+    if (known.length === 0 || known.length < this.securedHosts.size) this.controllers.clear();
+    this.securedHosts.clear();
   }
 
   /** Destroys the sockets that have not been released. */
   abort(): void {
-    this.controller.abort();
+    for (const controller of this.controllers.values()) controller.abort();
   }
 }
 
 function newController(): AbortController {
   const controller = new AbortController();
   try {
-    // Each address of a name adds a listener.
+    // Each attempt adds a listener.
     setMaxListeners(0, controller.signal);
   } catch {
     // Test environments such as jsdom have a class of their own, which Node rejects here and which has no limit.

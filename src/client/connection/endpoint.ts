@@ -65,7 +65,7 @@ export class Endpoint {
     private readonly host: EndpointHost,
   ) {}
 
-  /** The connection for watches, bulk writes, and calls that must reach the same member as those. */
+  /** The connection for watches, large bulk writes, and calls that must reach the same member as those. */
   get main(): Subchannel {
     this.opened ??= this.open();
     return this.opened;

@@ -20,6 +20,8 @@ interface Probe {
 
 /** A response that takes this long may be queued behind a large one. */
 export const lateMs = 200;
+/** A copy of a larger request would compete with the original. */
+export const smallBytes = 16 * 1024;
 /** A probe is queued if it has waited this long, while this much arrived ahead of it. */
 const queuedMs = 100;
 const queuedBytes = 4 * 1024;

@@ -144,6 +144,8 @@ export class ResumableWatch<Req extends object, Res extends WatchResponse, Item,
   /** The age of the last snapshot, and when the first one arrived. */
   private snapshotStaleMs = 0;
   private firstSnapshotAt = 0;
+  /** True if another endpoint was left to try when the stream opened. Learning more must not shorten a wait. */
+  private hasAlternative = false;
   private paused = false;
   private lastMessageAt = 0;
   /** The last failure since a member with a quorum served the watch, and the time of the first. */
@@ -250,6 +252,7 @@ export class ResumableWatch<Req extends object, Res extends WatchResponse, Item,
   }
 
   onOpened(stream: ResponseStream<Res>): void {
+    this.hasAlternative = this.resilient.failures < this.connection.endpoints.size - 1;
     this.isOriginConfirmed = false;
     this.wasFresh = false;
     this.lastMessageAt = performance.now();
@@ -263,10 +266,9 @@ export class ResumableWatch<Req extends object, Res extends WatchResponse, Item,
   }
 
   expectation(): Expectation | undefined {
-    const { tuning, endpoints } = this.connection;
     // The first request to a service waits only so long, and the one member that is up may be the last one tried.
-    const isSearching = this.protocol.allowsStale && !this.origin && this.resilient.failures < endpoints.size - 1;
-    const timeoutMs = tuning.watchQuietMs / (isSearching ? 2 : 1);
+    const isSearching = this.protocol.allowsStale && !this.origin && this.hasAlternative;
+    const timeoutMs = this.connection.tuning.watchQuietMs / (isSearching ? 2 : 1);
     return this.paused ? undefined : { since: this.lastMessageAt, timeoutMs };
   }
 

@@ -114,8 +114,9 @@ describe.each(transports)('%s', (_name, openTransport) => {
     it.each([
       ['waits with bulk writes behind a large response', patient.timeoutMs, 0],
       ['sends bulk writes to another member before they time out', 6_000, 1],
-    ])('%s', async (_what, timeoutMs, expected) => {
-      const { cluster, client, get } = await connect(bytesPerSecond);
+    ])('%s, if a second connection is refused', async (_what, timeoutMs, expected) => {
+      const { cluster, client, links, get } = await connect(bytesPerSecond);
+      links[0]?.stopListening();
       const asked: number[] = [];
       for (const [position, member] of cluster.members.entries())
         member.onBulk((_request, stream) => {

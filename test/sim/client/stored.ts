@@ -165,4 +165,38 @@ export const stored: readonly Stored[] = [
       ],
     }),
   },
+  {
+    title: 'small bulk writes wait behind a large view on a thin link to a proxy',
+    scenario: scenario({ way: proxy, link: thin, work: [bulk, largeView] }),
+  },
+  {
+    title: 'a large write goes to the frozen member again, at its own address',
+    scenario: scenario({
+      seed: 2956,
+      members: 5,
+      way: { kind: 'name', advertised: 'reachable' },
+      work: [{ ...writes, bytes: 33_000 }],
+      faults: [fault('freeze', 5_000, 'writer')],
+    }),
+  },
+  {
+    title: "a name's first address drops packets, and the client closes",
+    scenario: scenario({
+      seed: 3143,
+      way: { kind: 'name', advertised: 'reachable' },
+      link: { ...lan, rttMs: 40 },
+      work: [{ ...writes, at: 111, everyMs: 4_004 }],
+      faults: [fault('vanish', 22_272)],
+      durationMs: 60_000,
+    }),
+  },
+  {
+    title: 'the client learns further addresses while its first list is arriving',
+    scenario: scenario({
+      credentials: 'password',
+      way: { kind: 'balancer', advertised: 'reachable', checkMs: 653 },
+      link: { rttMs: 366, bytesPerSecond: 93_490, burstBytes: 0, queueMs: 11 },
+      work: [{ kind: 'instances', at: 0, everyMs: 535, bytes: 4_000, count: 269 }],
+    }),
+  },
 ];
