@@ -128,9 +128,9 @@ export class ClientCall<Res extends RpcResponse, Result> implements WaitingCall 
   private readonly onAbort = (): void => this.fail(cancelled('the call was aborted', this.signal));
 
   /** Sends a copy of a late request, if that may be answered sooner. */
-  private hedge({ endpoint, subchannel, startedAt }: Attempt, now: number): void {
+  private hedge(newest: Attempt, now: number): void {
+    const { endpoint, subchannel } = newest;
     const { attempts, connection } = this;
-    const { current, confirmedAt } = connection.selector;
     const { hedgeAfterMs } = connection.tuning;
     if (attempts.some((each) => each.call?.isArriving && now - each.subchannel.receivedAt < hedgeAfterMs)) return;
     const isQuick = this.procedure.hedgeAfterMs === undefined;
@@ -138,11 +138,9 @@ export class ClientCall<Res extends RpcResponse, Result> implements WaitingCall 
     // A large request first gets its time to upload.
     const isSent = isSmall || (isQuick && now >= this.hedgeAt - hedgeAfterMs);
     if (isSmall) endpoint.openSpareIfCongested();
-    const isConfirmed = confirmedAt > startedAt && current.state === 'good';
-    const to = isConfirmed && endpoint.state !== 'good' ? current : endpoint;
-    const isNew = attempts.every((each) => each.subchannel !== to.quickest);
-    if (isSent && isNew && !this.pause && (isConfirmed || (isSmall && to.isCongested))) {
-      this.attempt(to);
+    const better = isSent && !this.pause && this.betterThan(newest, isSmall);
+    if (better) {
+      this.attempt(better);
       return;
     }
     // A copy that has reached the same member at another address is not worth another wait.
@@ -157,6 +155,15 @@ export class ClientCall<Res extends RpcResponse, Result> implements WaitingCall 
     const next = this.next([]);
     if (next) this.attempt(next);
     else this.hedgeAt = now + hedgeAfterMs;
+  }
+
+  /** Returns an endpoint that has gained a working connection since this attempt, unless the call is already on that. */
+  private betterThan({ endpoint, startedAt }: Attempt, isSmall: boolean): Endpoint | undefined {
+    const { current, confirmedAt } = this.connection.selector;
+    const isConfirmed = confirmedAt > startedAt && current.state === 'good';
+    if (!isConfirmed && !(isSmall && endpoint.isCongested)) return undefined;
+    const to = isConfirmed && endpoint.state !== 'good' ? current : endpoint;
+    return this.attempts.some((each) => each.subchannel === to.quickest) ? undefined : to;
   }
 
   private attempt(endpoint: Endpoint): void {

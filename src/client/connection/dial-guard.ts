@@ -38,9 +38,11 @@ export class DialGuard {
    * still hang. If an address is spelled in another way than its socket's, all are exempt.
    */
   release(): void {
-    const known = [...this.securedHosts].filter((host) => this.controllers.delete(host));
-    if (known.length === 0 || known.length < this.securedHosts.size) this.controllers.clear();
-    this.securedHosts.clear();
+    const { controllers, securedHosts } = this;
+    const canMatch = securedHosts.size > 0 && [...securedHosts].every((host) => controllers.has(host));
+    if (canMatch) for (const host of securedHosts) controllers.delete(host);
+    else controllers.clear();
+    securedHosts.clear();
   }
 
   /** Destroys the sockets that have not been released. */

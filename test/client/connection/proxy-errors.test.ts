@@ -1,6 +1,6 @@
 /** A proxy that answers with an HTTP error, and leaves the request open. */
 import { expect, it, onTestFinished } from 'vitest';
-import { failureOf } from '../../../src/client/errors.js';
+import { type CallFailure, failureOf } from '../../../src/client/errors.js';
 import { defaultTuning } from '../../../src/client/options.js';
 import { hello, method, serve, transports } from './http2-server.js';
 
@@ -14,7 +14,7 @@ it.each(transports)('%s fails a stream that is still sending, without waiting fo
   const stream = transport.duplexStream(method, {});
   stream.on('data', () => {});
   stream.write(hello);
-  const failure = await new Promise<Parameters<typeof failureOf>[0]>((resolve) => stream.on('error', resolve));
+  const failure = await new Promise<CallFailure>((resolve) => stream.on('error', resolve));
   expect(failureOf(failure, address)).toMatchObject({
     retry: 'elsewhere',
     error: { message: expect.stringContaining('502') },
