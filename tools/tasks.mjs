@@ -371,6 +371,10 @@ const tasks = {
     handshakes: ["A member's CPU time for a new TLS connection; --profile DIR (20 s)", ts('bench/handshakes.ts')],
     xds: ['Time and CPU time for one change to reach 2,000 xDS streams (40 s)', ts('bench/xds.ts')],
     reads: ['The longest event loop stall under large reads, in each protocol (3 min)', ts('bench/reads/main.ts')],
+    changes: [
+      'What one change costs with a small and a large store, beside Consul; --against DIR compares checkouts (5 min)',
+      ts('bench/changes/main.ts'),
+    ],
     endurance: ['Memory, latency and data size under full load (10 min)', ts('bench/endurance/main.ts')],
   },
 
