@@ -65,6 +65,7 @@ import { PolicyClient } from './release-policies.js';
 import { type BegunRelease, type CanaryOptions, ReleaseClient } from './releases.js';
 import { type NamespaceContents, type RemoveNamespaceOptions, removeNamespace } from './remove-namespace.js';
 import { type RequestCounter, requestCounter } from './request-counter.js';
+import type { CountedRequest } from './request-tally.js';
 import { SchemaClient } from './schemas.js';
 import { type SearchOptions, search } from './search.js';
 import { type Undone, type UndoOptions, type UndoSelection, undoDocuments } from './undo.js';
@@ -490,7 +491,12 @@ export class ConfigClient {
    * Pass it to `server.on('request', …)`, or to `app.use` in Express.
    */
   requestCounter(): RequestCounter {
-    return requestCounter((request) => this.connection.consumer.countServed(request));
+    return requestCounter((request) => this.countServed(request));
+  }
+
+  /** @internal Counts a request that a server of this program has handled. */
+  countServed(request: CountedRequest): void {
+    this.connection.consumer.countServed(request);
   }
 
   /**

@@ -30,6 +30,11 @@ export class HangLimit {
     if (total >= maxSamples) this.recent = recent.map((count) => count >> 1);
   }
 
+  /** Records that a caller left without a response after `ms`, and returns true if that counts as a timeout. */
+  noteDisconnect(ms: number): boolean {
+    return ms >= this.disconnectMs || this.shortTimeouts.noteDisconnect(ms);
+  }
+
   /** Returns the upper bound of the percentile's bucket. */
   private percentileMs(percent: number, total: number): number {
     let seen = 0;

@@ -67,10 +67,10 @@ function observe(request: ServedRequest, response: ServedResponse, server: Serve
 }
 
 function onDisconnect(exchange: Exchange, ms: number, server: Server): void {
-  const { disconnectMs, shortTimeouts } = server.limit;
-  if (ms >= disconnectMs || shortTimeouts.noteDisconnect(ms)) server.count({ outcome: 'hung' });
+  const { limit } = server;
+  if (limit.noteDisconnect(ms)) server.count({ outcome: 'hung' });
   // Node.js does not show that a handler has returned, so silence means a hang only if the request was already slow.
-  else if (shortTimeouts.isSlow(ms) && !exchange.mayEndSilently()) awaitHandler(exchange, ms, server);
+  else if (limit.shortTimeouts.isSlow(ms) && !exchange.mayEndSilently()) awaitHandler(exchange, ms, server);
 }
 
 function awaitHandler(exchange: Exchange, waitedMs: number, server: Server): void {

@@ -3,15 +3,29 @@
  * client can then call a service by name, with a target such as `quorate:///compute?namespace=prod&zone=a`.
  */
 import '../bundler-support.js';
-import { experimental } from '@grpc/grpc-js';
+import { experimental, type ServerInterceptor } from '@grpc/grpc-js';
 import { balancingPolicyNames } from '../../base/registry/balancing-policy.js';
 import { invalidArgument } from '../checks.js';
+import type { QuorateClient } from '../quorate-client.js';
 import { BalancerConfig, lbName } from './balancer-config.js';
 import { ServiceLoadBalancer } from './load-balancer.js';
 import { QuorateResolver } from './resolver.js';
+import { countingInterceptor } from './server-interceptor.js';
 import { scheme } from './target.js';
 
 export { useClient } from './stores.js';
+
+/**
+ * Returns an interceptor that counts a grpc-js server's calls for canary analysis: whether each one succeeded, was
+ * refused, failed or hung, and how long it took. List it first, so that it sees the statuses of other interceptors.
+ * @example
+ * const server = new Server({ interceptors: [serverInterceptor(quorate)] });
+ */
+export function serverInterceptor(client: QuorateClient): ServerInterceptor {
+  if (typeof client?.config?.countServed !== 'function')
+    throw invalidArgument('client', 'a client returned by connect()', client);
+  return countingInterceptor((request) => client.config.countServed(request));
+}
 
 /** The parts of the grpc-js module that `register` needs. */
 export interface GrpcModule {
