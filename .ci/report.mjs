@@ -80,7 +80,7 @@ const testsWhere = (matches) =>
     assertionResults
       .filter(({ status }) => matches(status))
       .map(({ fullName, failureMessages = [] }) =>
-        [`${name}: ${fullName}`, ...failureMessages.flatMap((text) => text.split('\n', 3))].join('\n    '),
+        [`${name}: ${fullName}`, ...failureMessages.flatMap((text) => text.split(/\n+/, 3))].join('\n    '),
       ),
   );
 const skipped = new Set(testsWhere((status) => status !== 'passed' && status !== 'failed'));
