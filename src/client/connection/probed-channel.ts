@@ -39,6 +39,8 @@ export class ProbedChannel {
   /** Set while the channel waits for silence or for a probe. */
   private timer: NodeJS.Timeout | undefined;
   private isClosed = false;
+  /** Why the last attempt to connect failed, until a member responds or an attempt is abandoned. */
+  private connectError: string | undefined;
 
   constructor(
     open: (options: ClientOptions, guard: DialGuard) => Client,
@@ -92,6 +94,7 @@ export class ProbedChannel {
       start: (metadata, _listener, start) =>
         start(metadata, {
           onReceiveMetadata: (headers, next) => {
+            this.connectError = undefined;
             // grpc-js reports a proxy's HTTP error only once both sides have ended the stream.
             const isGrpc = String(headers.get('content-type')).startsWith('application/grpc');
             if (!isGrpc && options.method_definition.requestStream) call.halfClose();
@@ -105,7 +108,7 @@ export class ProbedChannel {
           onReceiveStatus: (ended, next) => {
             this.calls.delete(call);
             if (isOutOfStreamIds(ended)) next(this.onOutOfStreamIds(client, ended));
-            else next(hasWaitedTooLong ? unsent(ended, ended.details) : withUnsent(ended));
+            else next(hasWaitedTooLong ? unsent(ended, ended.details) : this.noted(withUnsent(ended)));
           },
         }),
     });
@@ -114,11 +117,19 @@ export class ProbedChannel {
     if (!isPinned)
       this.redialer.limitWait(() => {
         hasWaitedTooLong = true;
-        call.cancelWithStatus(status.UNAVAILABLE, connectTimedOut);
+        // On a long link, every handshake outlasts this wait, which would hide a rejected certificate for good.
+        const cause = this.connectError ? `; the previous attempt failed: ${this.connectError}` : '';
+        call.cancelWithStatus(status.UNAVAILABLE, connectTimedOut + cause);
       });
     if (!this.timer) this.awaitSilence(performance.now());
     return call;
   };
+
+  private noted(ended: CallStatus): CallStatus {
+    if (ended.isUnsent && ended.code === status.UNAVAILABLE)
+      this.connectError = ended.isAbandoned ? undefined : ended.details;
+    return ended;
+  }
 
   /**
    * grpc-js would fail every later call on this connection. A member retires it in time, but a proxy may not.

@@ -1,14 +1,20 @@
 /** The client over TLS, against a real client port. */
+import { once } from 'node:events';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { type AddressInfo, createServer, connect as dial, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
+import { pipeline } from 'node:stream';
 import { setTimeout as pause } from 'node:timers/promises';
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
+import { grpcJsTransport } from '../../../src/client/connection/grpc-js-transport.js';
 import { tlsFromEnvironment } from '../../../src/client/connection/tls.js';
 import { type ConnectOptions, connect, type QuorateClient } from '../../../src/client/index.js';
+import { defaultTuning } from '../../../src/client/options.js';
 import type { PortTls } from '../../../src/net/tls/port-security.js';
 import { Members } from '../../../src/programs/agent/members.js';
 import { connect as connectCli } from '../../../src/terminal/connect/connect.js';
+import { authService } from '../../../src/wire/proto/gen/quorate.js';
 import { type Api, startApi } from '../../server/api-client.js';
 import { authority, clientTexts, credentialsOf, memberTexts, type TestAuthority } from '../../support/certificates.js';
 import { until } from '../../support/until.js';
@@ -47,6 +53,34 @@ test('connects only to members signed by its CA', async () => {
   const { cert } = await authority();
   await expect(ask({ endpoints: address, tls: { ca: cert } })).rejects.toThrow(/certificate/);
   await expect(ask({ endpoints: address })).rejects.toThrow(/does not use TLS.*use https/);
+});
+
+test('still names a rejected certificate while the next handshake is slow', async () => {
+  await serve();
+  const sockets: Socket[] = [];
+  const relay = createServer((socket) => {
+    if (sockets.push(socket) === 1) pipeline(socket, dial(api.server.port, '127.0.0.1'), socket, () => {});
+  });
+  onTestFinished(() => {
+    relay.close();
+    for (const socket of sockets) socket.destroy();
+  });
+  await once(relay.listen(0, '127.0.0.1'), 'listening');
+  const address = `127.0.0.1:${(relay.address() as AddressInfo).port}`;
+  const transport = grpcJsTransport(address, { ca: (await authority()).cert }, { ...defaultTuning, redialWaitMs: 1 });
+  onTestFinished(() => transport.close());
+  const failure = () =>
+    new Promise((resolve) =>
+      transport.unary(authService.logout, Buffer.alloc(0), {}, Number.POSITIVE_INFINITY, (failed) =>
+        resolve(failed?.details),
+      ),
+    );
+  await until('a second handshake has started', async () => {
+    const isRedialing = sockets.length > 1;
+    expect(await failure()).toMatch(/certificate/);
+    return isRedialing;
+  });
+  expect(await failure()).toMatch(/^timed out connecting; the previous attempt failed: .*certificate/);
 });
 
 test('presents a client certificate if the member requires one', async () => {
