@@ -182,6 +182,7 @@ export {
   type StatusMark,
   type WeightOverride,
 } from './registry/instance.js';
+export type { InstanceName, WithServiceName } from './registry/names.js';
 export { ownAddress } from './registry/own-address.js';
 export type { Registration, RegistrationOptions, RegistrationState } from './registry/registration.js';
 export type {
@@ -194,6 +195,7 @@ export type {
   RegistryView,
   RegistryViewOptions,
   RegistryWatchOptions,
+  ServicePut,
   SetStatusOptions,
   SetWeightOptions,
   StatusSet,

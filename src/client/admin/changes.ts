@@ -4,19 +4,21 @@ import type * as wire from '../../wire/proto/gen/quorate.js';
 import { changeService } from '../../wire/proto/gen/quorate.js';
 import { type Change, type Degradation, plainChange, plainDegradation } from '../../wire/proto/plain-change.js';
 import { invalidArgument } from '../checks.js';
+import { parseDocumentName } from '../config/document.js';
 import { type UndoChangeOptions, type Undone, undoChange } from '../config/undo.js';
 import type { Connection } from '../connection/connection.js';
 import { readMessage } from '../connection/read.js';
 import type { ReadOptions } from '../options.js';
+import { parseServiceName } from '../registry/names.js';
 
 /** Filters for `changes.list`. */
 export interface ChangeQuery extends ReadOptions {
   readonly since?: Date | undefined;
   readonly until?: Date | undefined;
   readonly namespace?: string | undefined;
-  /** Only this service and the documents that it reads. Requires `namespace`. */
+  /** Only this service, such as `prod/web`, and the documents that it reads. With `namespace`, only the part after it. */
   readonly service?: string | undefined;
-  /** Only this document. Requires `namespace`. */
+  /** Only this document, such as `prod/app.json`. With `namespace`, only the part after it. */
   readonly key?: string | undefined;
   readonly kinds?: readonly ChangeKind[] | undefined;
   /** Only the entries with this `author` or `user`. */
@@ -58,13 +60,11 @@ export class ChangesClient {
 
   /** Returns one page of entries. */
   async list(query: ChangeQuery = {}): Promise<ChangePage> {
-    const { namespace, service, key, kinds = [], author, group, afterId, limit, pageToken } = query;
+    const { kinds = [], author, group, afterId, limit, pageToken } = query;
     const times = { sinceMs: timeOf(query.since, 'since'), untilMs: timeOf(query.until, 'until') };
     const request = {
       ...times,
-      namespace,
-      service,
-      key,
+      ...subjectOf(query),
       kinds: [...kinds],
       author,
       group,
@@ -95,9 +95,16 @@ export class ChangesClient {
 
   /** Lists up to 20 degraded services, the worst first, each with the changes that preceded it. */
   async degradations(query: Pick<ChangeQuery, 'namespace' | 'service'> & ReadOptions = {}): Promise<Degradations> {
-    const request = { namespace: query.namespace, service: query.service, read: readMessage(query) };
+    const request = { ...subjectOf(query), read: readMessage(query) };
     return this.connection.unary({ method: changeService.listDegradations, convert: degradationsOf }, request, query);
   }
+}
+
+/** Splits a full name. The member rejects a service or key that has no namespace. */
+function subjectOf({ namespace, service, key }: ChangeQuery): Pick<ChangeQuery, 'namespace' | 'service' | 'key'> {
+  if (namespace) return { namespace, service, key };
+  if (service?.includes('/')) return { ...parseServiceName(service), key };
+  return { namespace, service, key, ...(key && !key.endsWith('/') && parseDocumentName(key)) };
 }
 
 /** 0 means no limit in a request, so the epoch becomes 1. */

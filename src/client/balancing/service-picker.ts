@@ -8,6 +8,7 @@ import { balancingPolicyNames, isBalancingPolicyName, type PolicyName } from '..
 import { invalidArgument, milliseconds, numberAtLeast, text } from '../checks.js';
 import { defaultTuning } from '../options.js';
 import type { Instance } from '../registry/instance.js';
+import { parseServiceName } from '../registry/names.js';
 import type { RetryPolicy } from '../registry/routing.js';
 import { throwIfAborted, waitFor } from '../waiters.js';
 import { Balancer, type BalancerOptions } from './balancer.js';
@@ -18,8 +19,8 @@ import type { Slot } from './slot.js';
 
 /** Options for a `ServicePicker`. */
 export interface ServicePickerOptions extends Omit<BalancerOptions, 'policy'> {
-  /** The namespace of the services. */
-  readonly namespace: string;
+  /** The namespace of the services that are not given by their full name. */
+  readonly namespace?: string | undefined;
   /** The load balancing policy. Defaults to the policy in the service's settings. */
   readonly policy?: PolicyName | undefined;
   /** The named port to use, from the instance's `ports`. Defaults to the main port. */
@@ -73,6 +74,7 @@ const maxEjectionMs = 30_000;
  * watched again from its next pick.
  */
 export class ServicePicker {
+  /** By full name, so that both spellings of a service share its ejections and its requests in flight. */
   private readonly services = new Map<string, ServiceTargets>();
   private cancelSweep: (() => void) | undefined;
   private isClosed = false;
@@ -82,7 +84,7 @@ export class ServicePicker {
   /** @param source The registry client, `quorate.registry`. */
   constructor(
     private readonly source: ServiceSource,
-    options: ServicePickerOptions,
+    options: ServicePickerOptions = {},
   ) {
     if (typeof source?.view !== 'function') throw invalidArgument('source', 'quorate.registry', source);
     this.options = checkedOptions(options);
@@ -90,6 +92,7 @@ export class ServicePicker {
 
   /**
    * Picks an instance of a service. Only the first pick of a service waits for the cluster.
+   * @param service Its full name, such as `prod/basket`.
    * @param key The hash key for consistent_hash, such as a user ID.
    * @throws QuorateError NO_INSTANCE if no instance is usable, or DEADLINE_EXCEEDED if the instance list does not
    * arrive in time
@@ -97,8 +100,11 @@ export class ServicePicker {
   async pick(service: string, key?: string, options: PickOptions = {}): Promise<Picked> {
     if (this.isClosed) throw new QuorateError('CANCELLED', 'the picker is closed');
     throwIfAborted(options.signal);
-    let targets = this.services.get(service);
-    if (!targets || targets.ended) targets = this.follow(service);
+    const { namespace } = this.options;
+    const name =
+      namespace === undefined || text(service, 'service').includes('/') ? service : `${namespace}/${service}`;
+    let targets = this.services.get(name);
+    if (!targets || targets.ended) targets = this.follow(name);
     targets.usedAt = performance.now();
     if (!targets.known) await targets.ready(options);
     return targets.pick(key ?? targets.keyIn(options.headers), options.tried ?? []);
@@ -112,8 +118,8 @@ export class ServicePicker {
    * @throws the errors of `pick`, or the last attempt's error from fetch(). An abort is CANCELLED during the wait for the
    * first instance list, and otherwise the signal's reason, as with fetch().
    * @example
-   * const services = new ServicePicker(quorate.registry, { namespace: 'prod' });
-   * const response = await services.fetch('basket', '/items', { signal: AbortSignal.timeout(2_000) });
+   * const services = new ServicePicker(quorate.registry);
+   * const response = await services.fetch('prod/basket', '/items', { signal: AbortSignal.timeout(2_000) });
    */
   fetch(service: string, path: string, options: FetchOptions = {}): Promise<Response> {
     return fetchFrom(this, service, path, options);
@@ -173,7 +179,7 @@ function checkedOptions(options: ServicePickerOptions): ServicePickerOptions {
     throw invalidArgument('policy', `one of ${balancingPolicyNames.join(', ')}`, policy);
   return {
     ...options,
-    namespace: text(namespace, 'namespace'),
+    namespace: namespace === undefined ? undefined : text(namespace, 'namespace'),
     port: port == null ? undefined : text(port, 'port (a key of `ports`)'),
     zone: zone == null ? undefined : text(zone, 'zone'),
     slowStartMs: slowStartMs == null ? undefined : milliseconds(slowStartMs, 'slowStartMs'),
@@ -203,7 +209,8 @@ class ServiceTargets {
     readonly name: string,
     private readonly options: ServicePickerOptions,
   ) {
-    const { service, release } = watchService(source, options.namespace, name);
+    const parts = parseServiceName(name);
+    const { service, release } = watchService(source, parts.namespace, parts.service);
     this.followed = service;
     this.release = release;
     this.now = options.now ?? (() => performance.now());
@@ -231,12 +238,11 @@ class ServiceTargets {
   }
 
   async ready({ signal, timeoutMs }: PickOptions): Promise<void> {
-    const { source, options, name } = this;
+    const { source, name } = this;
     await waitFor(
       this.followed.ready(),
       { signal, timeoutMs: timeoutMs ?? 10_000 },
-      (ms) =>
-        `no instance list for ${options.namespace}/${name} received within ${ms} ms: ${source.outageCause ?? 'timed out'}`,
+      (ms) => `no instance list for ${name} received within ${ms} ms: ${source.outageCause ?? 'timed out'}`,
     );
     if (!this.known) this.onChange();
   }
@@ -254,7 +260,7 @@ class ServiceTargets {
   pick(key: string | undefined, tried: readonly Picked[]): Picked {
     if (this.now() >= this.tryAgainMs) this.updateBalancer();
     const slot = this.pickUntried(key, tried) ?? this.balancer.pick(key);
-    if (!slot) throw new QuorateError('NO_INSTANCE', `no usable instance of ${this.options.namespace}/${this.name}`);
+    if (!slot) throw new QuorateError('NO_INSTANCE', `no usable instance of ${this.name}`);
     slot.inFlight++;
     const pick = ++this.picks;
     const pickedAtMs = this.now();

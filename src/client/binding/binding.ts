@@ -156,6 +156,8 @@ export class ConfigBinding<Value> {
   private readonly waiters = new Waiters<Value>();
   private currentProblem: BindingProblem | undefined;
   private failure: QuorateError | undefined;
+  /** Why there may be no documents. */
+  private emptyHint: string | undefined;
   private closed = false;
 
   /** @internal Created by `config.bind()`. */
@@ -166,8 +168,8 @@ export class ConfigBinding<Value> {
     private readonly options: BindOptions,
     private readonly connection: Connection,
     private readonly secrets?: SecretReferences,
-    // Runs before the first result is reported, if there are no documents. It must not reject.
-    private onEmpty?: () => Promise<void>,
+    // Runs before the first result is reported, if there are no documents, and may say why. It must not reject.
+    private onEmpty?: () => Promise<string | undefined>,
   ) {
     const { file, signal } = options;
     this.log = connection.log;
@@ -407,7 +409,8 @@ export class ConfigBinding<Value> {
       for (const publication of this.arrived.splice(0)) this.publications.add(publication);
       const { onEmpty } = this;
       this.onEmpty = undefined;
-      if (onEmpty && this.known.size === 0) await onEmpty();
+      if (this.known.size > 0) this.emptyHint = undefined;
+      else if (onEmpty) this.emptyHint = await onEmpty();
       const settled = await this.publications.settle((documents) => this.validate(documents));
       const value = settled.value ?? (this.secrets && (await this.withNewestSecrets()));
       this.secrets?.sweep();
@@ -565,6 +568,7 @@ export class ConfigBinding<Value> {
   private invalid(issues: readonly ConfigIssue[]): QuorateError {
     const event = issues.slice(0, maxListedIssues).map((issue) => issueText(this.scope, issue));
     if (issues.length > maxListedIssues) event.push(`and ${issues.length - maxListedIssues} more`);
+    if (this.emptyHint) event.push(this.emptyHint);
     const kept = this.applied ? '; keeping the last valid value' : '';
     const text = `the configuration ${scopeName(this.scope)} is not valid${kept}: ${event.join('; ')}`;
     return new QuorateError('CONFIG_INVALID', text);

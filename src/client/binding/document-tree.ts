@@ -3,7 +3,7 @@
 import { errorMessage } from '../../base/thrown.js';
 import { type ConfigDocument, checkHasValue } from '../config/document.js';
 import { parseExactJson } from '../config/exact-json.js';
-import { causeOf } from './issue-cause.js';
+import { causeOf, causeOfMissing } from './issue-cause.js';
 import { secretIsInvalid } from './secret-references.js';
 import { issuePath, type SchemaIssue } from './standard-schema.js';
 
@@ -119,7 +119,9 @@ export function configIssue(scope: BindingScope, documents: Documents, issue: Sc
   if (documents.size === 0 && path.length === 0)
     return { message: `${issue.message} (no document exists under ${name})`, document: undefined, path };
   if (valueAt(tree, path) !== undefined) return about(undefined, path);
-  return { message: `${issue.message} (the document ${name} does not exist)`, document: undefined, path };
+  const cause = causeOfMissing(scope.prefix + path.join('/'), documents);
+  const missing = `the document ${name} does not exist${cause ? `; ${cause}` : ''}`;
+  return { message: `${issue.message} (${missing})`, document: undefined, path };
 }
 
 export function valueAt(tree: unknown, path: readonly string[]): unknown {

@@ -34,3 +34,7 @@ export type SchemaOutput<Schema extends StandardSchema> = NonNullable<Schema['~s
 export function issuePath({ path = [] }: SchemaIssue): string[] {
   return path.map((segment) => String(typeof segment === 'object' ? segment.key : segment));
 }
+
+export function isSchema(value: unknown): value is StandardSchema {
+  return typeof Object(value)['~standard']?.validate === 'function';
+}

@@ -1,12 +1,11 @@
 /** Options for writing documents, and the request fields that publishes, releases and proposals share. */
 
-import { QuorateError } from '../../base/errors.js';
 import type { ConfigChangeIn } from '../../wire/proto/gen/quorate.js';
 import { content, invalidArgument, list } from '../checks.js';
 import type { Connection } from '../connection/connection.js';
 import type { CallOptions } from '../options.js';
 import type { WaitOptions } from './adoption.js';
-import { type DocumentName, type DocumentRef, parseDocumentName } from './document.js';
+import { type DocumentName, type DocumentRef, invalidName, parseDocumentName } from './document.js';
 import { type LayerOptions, layeringMessage } from './layers.js';
 
 /** Options that every document write accepts. */
@@ -125,10 +124,6 @@ export function refOf(name: DocumentName): DocumentRef {
   const ref = parseDocumentName(name);
   if (!ref) throw invalidName(name);
   return { namespace: ref.namespace, key: ref.key };
-}
-
-export function invalidName(name: DocumentName): QuorateError {
-  return new QuorateError('INVALID_NAME', `'${String(name)}' is not a valid document name: use namespace/key`);
 }
 
 export function bytesOf(value: string | Uint8Array): Uint8Array {

@@ -20,14 +20,13 @@ import {
 import type { Comparison } from '../../wire/proto/plain-comparison.js';
 import type { SearchPage } from '../../wire/proto/plain-search.js';
 import { type BindOptions, ConfigBinding } from '../binding/binding.js';
-import type { BindingScope } from '../binding/document-tree.js';
+import { targetOfName, targetOfParts, warnAboutAlternative } from '../binding/scope.js';
 import { SecretReferences } from '../binding/secret-references.js';
-import type { SchemaOutput, StandardSchema } from '../binding/standard-schema.js';
+import { isSchema, type SchemaOutput, type StandardSchema } from '../binding/standard-schema.js';
 import { type Content, content, invalidArgument, jsonContent, list, text } from '../checks.js';
 import type { Connection } from '../connection/connection.js';
 import { readMessage } from '../connection/read.js';
 import type { CallOptions, Input, ReadOptions } from '../options.js';
-import { warnAboutUsage } from '../warnings.js';
 import type { ConfigChangesEvent, ConfigEvent, WatchOptions } from '../watch/events.js';
 import { LiveView, type ViewOptions } from '../watch/view.js';
 import { Watch } from '../watch/watch.js';
@@ -38,7 +37,6 @@ import {
   type ConditionalOptions,
   contentTypeFields,
   type DocumentValue,
-  invalidName,
   mutationFields,
   type PublishChange,
   type PublishOptions,
@@ -48,7 +46,7 @@ import {
 } from './config-changes.js';
 import { type ConfigSelection, ConfigSource, configViewModel } from './config-watch.js';
 import type { ForAllOption } from './consumer.js';
-import { ConfigDocument, type DocumentName, parseDocumentName } from './document.js';
+import { ConfigDocument, type DocumentName, invalidName, parseDocumentName, parseSelection } from './document.js';
 import {
   check,
   type DocumentSource,
@@ -427,11 +425,11 @@ export class ConfigClient {
   }
 
   /**
-   * Permanently removes the history of a namespace's deleted documents to free their quota. Requires the `admin`
-   * permission.
+   * Permanently removes the history of deleted documents to free their quota. Requires the `admin` permission.
+   * @param name A namespace, or one document.
    */
-  purge(namespace: string, options?: PurgeOptions): Promise<Purged> {
-    return purge(this.connection, namespace, options);
+  purge(name: string, options?: PurgeOptions): Promise<Purged> {
+    return purge(this.connection, name, options);
   }
 
   /**
@@ -456,31 +454,39 @@ export class ConfigClient {
    * revision where the limits of a publication allow.
    * @throws QuorateError UNDO_BLOCKED, UNDO_CONFLICT, VERSION_NOT_FOUND
    */
-  undo(selection: UndoSelection, options?: UndoOptions): Promise<Undone> {
+  undo(selection: string | UndoSelection, options?: UndoOptions): Promise<Undone> {
     return undoDocuments(this.connection, selection, options);
   }
 
   /**
-   * Watches a document, a prefix or a namespace. Yields a snapshot, then the changes in order and without duplicates,
+   * Watches a document (`shop/db`), a prefix (`shop/db/`) or a namespace (`shop`).
+   * Yields a snapshot, then the changes in order and without duplicates,
    * even across failovers. An event marked `conflated` or `resync` skips intermediate values. The watch starts when it
    * is iterated. It ends on `break`, when its signal is aborted, or when it or the client is closed.
    * @example
-   * for await (const event of quorate.config.watch({ namespace: 'shop', prefix: 'db/' })) {
+   * for await (const event of quorate.config.watch('shop/db/')) {
    *   if (event.kind !== 'progress') for (const doc of event.items) console.log(doc.key, doc.deleted || doc.text());
    * }
    */
-  watch(options: ConfigWatchOptions): Watch<ConfigEvent> {
+  watch(name: string, options?: WatchOptions & ForAllOption): Watch<ConfigEvent>;
+  /** The same, with a selection that may list several keys, or have a prefix that does not end with a slash. */
+  watch(options: ConfigWatchOptions): Watch<ConfigEvent>;
+  watch(selected: string | ConfigWatchOptions, more?: WatchOptions & ForAllOption): Watch<ConfigEvent> {
+    const options = typeof selected === 'string' ? { ...more, ...parseSelection(selected) } : selected;
     return new Watch(new ConfigSource(this.connection, options), options);
   }
 
   /**
-   * Returns a map of the selected documents by key, which updates automatically.
+   * Returns a map of documents by key, which updates automatically. It selects them as `watch` does.
    * @example
-   * const view = quorate.config.view({ namespace: 'shop', prefix: 'db/' });
+   * const view = quorate.config.view('shop/db/');
    * await view.ready();
    * console.log(view.current.get('db/url')?.text());
    */
-  view(selection: ConfigSelection, options?: ViewOptions): ConfigView {
+  view(name: string, options?: ViewOptions & ForAllOption): ConfigView;
+  view(selection: ConfigSelection, options?: ViewOptions): ConfigView;
+  view(selected: string | ConfigSelection, options?: ViewOptions & ForAllOption): ConfigView {
+    const selection = typeof selected === 'string' ? { ...options, ...parseSelection(selected) } : selected;
     const { log } = this.connection;
     return new LiveView(new ConfigSource(this.connection, selection), configViewModel, log, options?.signal);
   }
@@ -504,44 +510,40 @@ export class ConfigClient {
    * arktype) can validate it. Invalid configuration is never applied: the binding keeps the last valid value and calls
    * its `onProblem` listeners.
    *
-   * @param at A prefix or `{ key }`. Documents under a prefix form one object, in which slashes in keys become nesting.
-   * `app` and `app/` both select the keys below `app/`, and an empty string selects the whole namespace. `{ key }`
-   * binds the value of one document, which is undefined while it does not exist.
+   * @param name `shop/app` is one document, whose value is undefined while it does not exist. `shop/app/` and `shop` are
+   * prefixes. Their documents form one object, in which slashes in keys become nesting.
    * @example
-   * const settings = quorate.config.bind('shop', { key: 'app.json' }, z.object({ limit: z.number() }));
+   * const settings = quorate.config.bind('shop/app.json', z.object({ limit: z.number() }));
    * await settings.ready({ signal: AbortSignal.timeout(30_000) });
    * console.log(settings.current.limit);
    */
   bind<Schema extends StandardSchema>(
+    name: string,
+    schema: Schema,
+    options?: BindOptions,
+  ): ConfigBinding<SchemaOutput<Schema>>;
+  /** The same, with the namespace apart. A string in `at` is always a prefix, with or without a slash. */
+  bind<Schema extends StandardSchema>(
     namespace: string,
     at: string | { readonly key: string },
     schema: Schema,
-    options: BindOptions = {},
-  ): ConfigBinding<SchemaOutput<Schema>> {
-    if (typeof schema?.['~standard']?.validate !== 'function')
-      throw invalidArgument('schema', 'a Standard Schema', schema);
-    const scope = scopeOf(namespace, at);
+    options?: BindOptions,
+  ): ConfigBinding<SchemaOutput<Schema>>;
+  bind(
+    name: string,
+    second: StandardSchema | string | { readonly key: string },
+    third?: StandardSchema | BindOptions,
+    fourth?: BindOptions,
+  ): ConfigBinding<unknown> {
+    const hasParts = !isSchema(second) && (isSchema(third) || !String(name).includes('/'));
+    const [schema, options = {}] = hasParts ? [third, fourth] : [second, third as BindOptions | undefined];
+    if (!isSchema(schema)) throw invalidArgument('schema', 'a Standard Schema', schema);
+    const { scope, alternative } = hasParts ? targetOfParts(name, second) : targetOfName(name);
+    const { connection } = this;
     const secrets = this.referencesOf(options);
-    const typed = schema as StandardSchema<unknown, SchemaOutput<Schema>>;
-    const source = new ConfigSource(this.connection, scope, { isBound: true });
-    const mayBeKey = typeof at === 'string' && at !== '' && !at.endsWith('/');
-    const onEmpty = mayBeKey ? () => this.warnIfDocument(namespace, at) : undefined;
-    return new ConfigBinding(source, scope, typed, options, this.connection, secrets, onEmpty);
-  }
-
-  /** Unlike a read, this listing is never denied, and does not fetch a secret. */
-  private async warnIfDocument(namespace: string, key: string): Promise<void> {
-    const { log, tuning } = this.connection;
-    const listing = { prefix: key, pageSize: 1, keysOnly: true, readableOnly: true, stable: true };
-    const options = { ...listing, consistency: 'serializable', timeoutMs: tuning.hedgeAfterMs } as const;
-    const page = await this.listPage(namespace, options).catch(() => undefined);
-    if (page?.documents[0]?.key !== key) return;
-    warnAboutUsage(
-      log,
-      `config.bind() takes '${key}' as the prefix ${namespace}/${key}/, which is empty; to bind the document ${namespace}/${key}, pass { key: '${key}' }`,
-    );
-    // Node.js prints a warning in the next tick, and the rejection of ready() may end the process before that.
-    await new Promise((resolve) => process.nextTick(resolve));
+    const source = new ConfigSource(connection, scope, { isBound: true });
+    const onEmpty = alternative && (() => warnAboutAlternative(this, connection, scope.namespace, alternative));
+    return new ConfigBinding(source, scope, schema, options, connection, secrets, onEmpty);
   }
 
   private referencesOf({ secrets, file }: BindOptions): SecretReferences | undefined {
@@ -557,12 +559,6 @@ export class ConfigClient {
 
 function rejectInvalidName(name: DocumentName): Promise<never> {
   return Promise.reject(invalidName(name));
-}
-
-function scopeOf(namespace: string, at: string | { readonly key: string }): BindingScope {
-  if (typeof at === 'object' && at !== null) return { namespace, key: text(at.key, 'key') };
-  const prefix = text(at, 'prefix');
-  return { namespace, prefix: prefix === '' || prefix.endsWith('/') ? prefix : `${prefix}/` };
 }
 
 function publishedOf(response: PutConfigResponse | DeleteConfigResponse | RollbackResponse): Published {

@@ -167,6 +167,26 @@ export function checkHasValue({ name, version, withheld, limitingToken: token, f
   if (forgotten) throw new QuorateError('VERSION_NOT_FOUND', `version ${version} of ${name} has been redacted`);
 }
 
+/** Reads `prod` and `prod/app/` as prefixes, and `prod/app` as one document, whatever exists. */
+export function parseSelection(name: string): DocumentRef | { readonly namespace: string; readonly prefix: string } {
+  const { namespace, key } = parseDocumentName(name) ?? { namespace: name, key: '' };
+  return key === '' || key.endsWith('/') ? { namespace, prefix: key } : { namespace, key };
+}
+
+/** Returns the options of a method that takes a namespace and an optional `key`, or a document's full name. */
+export function withKey<Options extends { readonly key?: string | undefined }>(
+  name: string,
+  options: Options | undefined,
+): Partial<Options> & { readonly namespace: string; readonly key?: string | undefined } {
+  const ref = typeof name === 'string' && options?.key === undefined ? parseDocumentName(name) : undefined;
+  if (ref?.key === '') throw invalidName(name);
+  return { ...(options as Partial<Options>), namespace: name, ...ref };
+}
+
+export function invalidName(name: DocumentName): QuorateError {
+  return new QuorateError('INVALID_NAME', `'${String(name)}' is not a valid document name: use namespace/key`);
+}
+
 /** Splits a document name. Returns undefined if a string has no slash. The member validates both parts. */
 export function parseDocumentName(name: DocumentName): DocumentRef | undefined {
   if (typeof name !== 'string') return name;

@@ -3,6 +3,7 @@ import { flag, integer, text } from '../checks.js';
 import type { Connection } from '../connection/connection.js';
 import { afterProgress } from '../errors.js';
 import type { CallOptions } from '../options.js';
+import { withKey } from './document.js';
 
 /** Options for `config.purge`. */
 export interface PurgeOptions extends CallOptions {
@@ -24,8 +25,8 @@ export interface Purged {
 
 const procedure = { method: configService.purge, convert: (response: PurgeResponse) => response };
 
-export async function purge(connection: Connection, namespace: string, options: PurgeOptions = {}): Promise<Purged> {
-  const { key, prefix = '', olderThanMs = 0, dryRun = false } = options;
+export async function purge(connection: Connection, name: string, options?: PurgeOptions): Promise<Purged> {
+  const { namespace, key, prefix = '', olderThanMs = 0, dryRun = false } = withKey(name, options);
   // On the wire, an empty key selects the whole namespace.
   if (key === '') throw new TypeError('key must not be empty');
   const request = {

@@ -25,6 +25,7 @@ import { readMessage } from '../connection/read.js';
 import type { CallOptions, Input, ReadOptions } from '../options.js';
 import { warnAboutZeros } from '../warnings.js';
 import { type MutationOptions, type PublishChange, type PublishOptions, publishRequest } from './config-changes.js';
+import { withKey } from './document.js';
 
 /** Identifies a release. Any `Release` can be passed as one. */
 export type ReleaseRef = Pick<Release, 'namespace' | 'id'>;
@@ -163,9 +164,10 @@ export class ReleaseClient {
     return this.connection.unary(procedures.get, { namespace, id, read: readMessage(options) }, options);
   }
 
-  /** Iterates over the releases in a namespace, newest first. Pages are fetched on demand. */
-  async *list(namespace: string, options?: ListReleasesOptions): AsyncGenerator<Release, void, undefined> {
-    const request = { namespace, key: options?.key, open: options?.open, read: readMessage(options) };
+  /** Iterates over the releases of a namespace or a document, newest first. Pages are fetched on demand. */
+  async *list(name: string, options?: ListReleasesOptions): AsyncGenerator<Release, void, undefined> {
+    const { namespace, key } = withKey(name, options);
+    const request = { namespace, key, open: options?.open, read: readMessage(options) };
     let beforeId = 0;
     do {
       const page: ListReleasesResponse = await this.connection.unary(

@@ -5,6 +5,7 @@ import type { Procedure } from '../connection/client-call.js';
 import type { Connection } from '../connection/connection.js';
 import { adoptionOf, type Uptake, type WaitOptions } from './adoption.js';
 import type { MutationOptions } from './config-changes.js';
+import { refOf } from './config-changes.js';
 
 /** Options for `config.undo` and `changes.undo`. */
 export interface UndoOptions extends MutationOptions, WaitOptions {
@@ -29,17 +30,19 @@ export interface UndoChangeOptions extends UndoOptions {
   readonly whole?: boolean | undefined;
 }
 
-/** Selects documents and the state that they return to. Without `key` or `prefix`, it selects the whole namespace. */
+/** Selects documents and the state that they return to. Without `name`, `key` or `prefix`, it selects the whole namespace. */
 export interface UndoSelection {
-  readonly namespace: string;
+  /** One document's full name, in place of `namespace` and `key`. */
+  readonly name?: string | undefined;
+  readonly namespace?: string | undefined;
   readonly key?: string | undefined;
   readonly prefix?: string | undefined;
   /**
-   * A time, a duration before now such as `30m`, or with `key` a version. Without it, the document's last change is
+   * A time, a duration before now such as `30m`, or for one document a version. Without it, the document's last change is
    * undone.
    */
   readonly to?: Date | string | number | undefined;
-  /** With `key`: the version that the document must have. */
+  /** For one document: the version that the document must have. */
   readonly ifVersion?: number | undefined;
   /** Also undoes the rest of each change that this rolls back, such as the documents that were published with these. */
   readonly whole?: boolean | undefined;
@@ -58,10 +61,12 @@ const minTimeoutMs = 60_000;
 
 export async function undoDocuments(
   connection: Connection,
-  selection: UndoSelection,
+  selected: string | UndoSelection,
   options: UndoOptions = {},
 ): Promise<Undone> {
-  const { namespace, key, prefix = '', to, ifVersion, whole = false } = selection;
+  const selection = typeof selected === 'string' ? { name: selected } : selected;
+  const { name, prefix = '', to, ifVersion, whole = false } = selection;
+  const { namespace, key } = name === undefined ? selection : refOf(name);
   // On the wire, these would select the whole namespace and the previous version.
   if (key === '') throw invalidArgument('key', 'a key that is not empty', key);
   const time = to instanceof Date ? to.toJSON() : to;

@@ -1,6 +1,6 @@
 /**
  * Importing `quorate/grpc` registers Quorate's name resolver and load balancing policies with grpc-js. Any grpc-js
- * client can then call a service by name, with a target such as `quorate:///compute?namespace=prod&zone=a`.
+ * client can then call a service by name, with a target such as `quorate:///prod/compute?zone=a`.
  */
 import '../bundler-support.js';
 import { experimental, type ServerInterceptor } from '@grpc/grpc-js';

@@ -1,4 +1,4 @@
-/** Parses gRPC targets such as `quorate:///compute?namespace=prod&zone=a`. */
+/** Parses gRPC targets such as `quorate:///prod/compute?zone=a`. */
 import type { experimental } from '@grpc/grpc-js';
 import { balancingPolicyNames, isBalancingPolicyName, type PolicyName } from '../../base/registry/balancing-policy.js';
 
@@ -60,7 +60,7 @@ export function parseTarget(uri: experimental.GrpcUri): Target {
   const service = names.at(-1) ?? '';
   const namespace = names.length === 2 ? names[0] : text('namespace');
   if (names.length > 2 || !service) throw invalid('the path must name a service');
-  if (!namespace) throw invalid("the service's namespace is missing: add '?namespace=…'");
+  if (!namespace) throw invalid(`the service's namespace is missing: use '${scheme}:///NAMESPACE/${service}'`);
   const policy = text('policy');
   if (policy !== undefined && !isBalancingPolicyName(policy))
     throw invalid(`policy must be one of ${balancingPolicyNames.join(', ')}`);

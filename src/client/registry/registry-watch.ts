@@ -16,6 +16,7 @@ import type { ViewModel } from '../watch/view.js';
 import { Acknowledger } from './acknowledger.js';
 import { type Instance, type InstanceSelector, instanceOf, selectorMessage } from './instance.js';
 import { InstanceChecksum } from './instance-checksum.js';
+import { parseServiceName } from './names.js';
 import { type BalancingSettings, balancingSettingsOf, type ServiceInfo, selfPreservationOf } from './service.js';
 
 /** Selects the instances to watch. */
@@ -30,6 +31,13 @@ export interface RegistrySelection {
    * false.
    */
   readonly allowStale?: boolean | undefined;
+}
+
+/** Selects a service by its full name, or a namespace. */
+export function selectionOfName(name: string): RegistrySelection {
+  if (!name.includes('/')) return { namespace: name };
+  const { namespace, service } = parseServiceName(name);
+  return { namespace, services: [service] };
 }
 
 export type RegistryFollower = ResumableWatch<

@@ -27,7 +27,6 @@ import { FirstList } from './first-list.js';
 import {
   type Instance,
   type InstanceData,
-  type InstanceRef,
   type InstanceSelector,
   type InstanceStatus,
   instanceMessage,
@@ -39,9 +38,17 @@ import {
 import { InstanceCache } from './instance-cache.js';
 import { allInstances, instancePageOf } from './instance-pages.js';
 import { KeepAlives } from './keep-alive.js';
+import {
+  type InstanceName,
+  parseInstanceName,
+  type ServiceArguments,
+  splitService,
+  type WithServiceName,
+  withNamespace,
+} from './names.js';
 import { hasWildcard } from './own-address.js';
 import { isShared, Registration, type RegistrationOptions, withOwnAddress } from './registration.js';
-import { type RegistrySelection, registryFollower, registryViewModel } from './registry-watch.js';
+import { type RegistrySelection, registryFollower, registryViewModel, selectionOfName } from './registry-watch.js';
 import {
   type BalancingSettings,
   type ServiceInfo,
@@ -126,6 +133,13 @@ export interface PutServiceOptions extends CallOptions {
   readonly comment?: string | undefined;
 }
 
+/** The result of `registry.putService`. */
+export interface ServicePut {
+  /** The new version of the settings. */
+  readonly version: number;
+  readonly revision: number;
+}
+
 /** Options and filters for `registry.listInstances`. */
 export interface ListInstancesOptions extends ReadOptions, InstanceSelector {}
 
@@ -185,16 +199,16 @@ export class RegistryClient {
    * closed. Keep-alives fail over between members, and the instance is re-registered if its lease expires.
    * @throws QuorateError INVALID_NAME, INVALID_FIELD, INVALID_TTL
    * @example
-   * const instance = { namespace: 'prod', service: 'basket', id: 'basket-1', address: '10.0.0.7', port: 8080 };
+   * const instance = { service: 'prod/basket', id: 'basket-1', address: '10.0.0.7', port: 8080 };
    * const registration = await quorate.registry.register(instance);
    * // Before the server stops:
    * await registration.drain();
    * await registration.close();
    */
-  async register(instance: Input<InstanceData>, options?: RegistrationOptions): Promise<Registration> {
+  async register(instance: WithServiceName<Input<InstanceData>>, options?: RegistrationOptions): Promise<Registration> {
+    const named = withNamespace(instance);
     const isRetried = flag(options?.retryInBackground ?? false, 'retryInBackground');
-    const data =
-      !isRetried && hasWildcard(instance) ? await withOwnAddress(instance, this.connection, options) : instance;
+    const data = !isRetried && hasWildcard(named) ? await withOwnAddress(named, this.connection, options) : named;
     const granted = isRetried ? undefined : await this.grant(data, { ...options, shared: isShared(options) });
     const registration = new Registration(this, this.keepAlives, this.connection, data, granted, options, () =>
       this.registrations.delete(registration),
@@ -208,16 +222,17 @@ export class RegistryClient {
    * Registers an instance once, without sending keep-alives. It may run on another host, so a wildcard address stays.
    * @throws QuorateError LEASE_NOT_FOUND
    */
-  async grant(instance: Input<InstanceData>, options?: GrantOptions): Promise<Granted> {
+  async grant(instance: WithServiceName<Input<InstanceData>>, options?: GrantOptions): Promise<Granted> {
+    const named = withNamespace(instance);
     const request = {
-      instance: instanceMessage(instance),
+      instance: instanceMessage(named),
       ttlMs: options?.ttlMs ?? 10_000,
       lease: options?.lease,
       shared: options?.shared,
       requestId: this.connection.nextRequestId(),
     };
     warnAboutChecks(this.connection.log, instance.checks);
-    this.addressWarnings.check(instance);
+    this.addressWarnings.check(named);
     return this.connection.unary(procedures.register, request, options);
   }
 
@@ -225,8 +240,8 @@ export class RegistryClient {
    * Removes an instance immediately.
    * @throws QuorateError INSTANCE_NOT_FOUND, LEASE_MISMATCH
    */
-  deregister(ref: InstanceRef, options?: DeregisterOptions): Promise<{ readonly revision: number }> {
-    const { namespace, service, id } = ref;
+  async deregister(instance: InstanceName, options?: DeregisterOptions): Promise<{ readonly revision: number }> {
+    const { namespace, service, id } = parseInstanceName(instance);
     const request = { namespace, service, id, lease: options?.lease, requestId: this.connection.nextRequestId() };
     return this.connection.unary(procedures.deregister, request, options);
   }
@@ -235,8 +250,8 @@ export class RegistryClient {
    * Changes the status of an instance.
    * @throws QuorateError INSTANCE_NOT_FOUND, LEASE_MISMATCH, BELOW_MIN_USABLE
    */
-  async setStatus(ref: InstanceRef, status: InstanceStatus, options?: SetStatusOptions): Promise<StatusSet> {
-    const { namespace, service, id } = ref;
+  async setStatus(instance: InstanceName, status: InstanceStatus, options?: SetStatusOptions): Promise<StatusSet> {
+    const { namespace, service, id } = parseInstanceName(instance);
     const requestId = this.connection.nextRequestId();
     const request = {
       namespace,
@@ -258,10 +273,11 @@ export class RegistryClient {
    * @throws QuorateError INSTANCE_NOT_FOUND
    */
   async setWeight(
-    { namespace, service, id }: InstanceRef,
+    instance: InstanceName,
     weight: number | null,
     options?: SetWeightOptions,
   ): Promise<{ readonly revision: number }> {
+    const { namespace, service, id } = parseInstanceName(instance);
     const requestId = this.connection.nextRequestId();
     const request = {
       namespace,
@@ -281,8 +297,8 @@ export class RegistryClient {
    * interrupted.
    * @throws QuorateError INSTANCE_NOT_FOUND, BELOW_MIN_USABLE
    */
-  async drain(ref: InstanceRef, options?: DrainOptions): Promise<Drained> {
-    return drain(this.connection, ref, options);
+  async drain(instance: InstanceName, options?: DrainOptions): Promise<Drained> {
+    return drain(this.connection, parseInstanceName(instance), options);
   }
 
   /**
@@ -290,12 +306,16 @@ export class RegistryClient {
    * `minUsable`. Changed health checks are first tried on the instances.
    * @throws QuorateError VERSION_MISMATCH, CHECK_TRIAL_FAILED
    */
-  async putService(
+  putService(name: string, settings: Input<ServiceSettings>, options?: PutServiceOptions): Promise<ServicePut>;
+  /** The same, with the namespace and the service apart. */
+  putService(
     namespace: string,
-    name: string,
+    service: string,
     settings: Input<ServiceSettings>,
     options?: PutServiceOptions,
-  ): Promise<{ readonly version: number; readonly revision: number }> {
+  ): Promise<ServicePut>;
+  async putService(...args: ServiceArguments<[Input<ServiceSettings>, PutServiceOptions?]>): Promise<ServicePut> {
+    const [namespace, name, settings, options] = splitService(args);
     const request = {
       settings: settingsMessage(namespace, name, settings),
       ifVersion: options?.ifVersion,
@@ -310,7 +330,11 @@ export class RegistryClient {
   }
 
   /** Returns a service's settings and instance counts. An unknown service has the default settings and no instances. */
-  async getService(namespace: string, name: string, options?: ReadOptions): Promise<ServiceInfo> {
+  getService(name: string, options?: ReadOptions): Promise<ServiceInfo>;
+  /** The same, with the namespace and the service apart. */
+  getService(namespace: string, service: string, options?: ReadOptions): Promise<ServiceInfo>;
+  async getService(...args: ServiceArguments<[ReadOptions?]>): Promise<ServiceInfo> {
+    const [namespace, name, options] = splitService(args);
     return this.connection.unary(procedures.getService, { namespace, name, read: readMessage(options) }, options);
   }
 
@@ -320,21 +344,25 @@ export class RegistryClient {
   }
 
   /** Lists the clients that watch a service, on all members, and whether each has its latest instances. */
-  async listSubscribers(namespace: string, service: string, options?: CallOptions): Promise<ServiceSubscribers> {
+  listSubscribers(name: string, options?: CallOptions): Promise<ServiceSubscribers>;
+  /** The same, with the namespace and the service apart. */
+  listSubscribers(namespace: string, service: string, options?: CallOptions): Promise<ServiceSubscribers>;
+  async listSubscribers(...args: ServiceArguments<[CallOptions?]>): Promise<ServiceSubscribers> {
+    const [namespace, service, options] = splitService(args);
     return this.connection.unary(procedures.listSubscribers, { namespace, service }, options);
   }
 
   /**
    * Lists a service's instances as of one revision, ordered by ID. The options can filter them.
    * @example
-   * const instances = await quorate.registry.listInstances('prod', 'basket');
+   * const instances = await quorate.registry.listInstances('prod/basket');
    * console.log(instances.filter(isUsable).map(({ address, port }) => `${address}:${port}`));
    */
-  async listInstances(
-    namespace: string,
-    service: string,
-    options?: ListInstancesOptions,
-  ): Promise<readonly Instance[]> {
+  listInstances(name: string, options?: ListInstancesOptions): Promise<readonly Instance[]>;
+  /** The same, with the namespace and the service apart. */
+  listInstances(namespace: string, service: string, options?: ListInstancesOptions): Promise<readonly Instance[]>;
+  async listInstances(...args: ServiceArguments<[ListInstancesOptions?]>): Promise<readonly Instance[]> {
+    const [namespace, service, options] = splitService(args);
     const request = { namespace, service, selector: selectorMessage(options), read: readMessage(options) };
     const startedAt = performance.now();
     return allInstances((page) => {
@@ -347,11 +375,15 @@ export class RegistryClient {
   }
 
   /**
-   * Watches some or all services in a namespace. Yields a snapshot, then the changes in order and without duplicates,
+   * Watches a service (`prod/web`) or a namespace (`prod`). Yields a snapshot, then the changes in order and without duplicates,
    * even across failovers. An event marked `conflated` or `resync` skips intermediate values. The watch starts when it
    * is iterated. It ends on `break`, when its signal is aborted, or when it or the client is closed.
    */
-  watch(options: RegistryWatchOptions): Watch<RegistryEvent> {
+  watch(name: string, options?: Omit<RegistryWatchOptions, 'namespace' | 'services'>): Watch<RegistryEvent>;
+  /** The same, with a selection that may list several services. */
+  watch(options: RegistryWatchOptions): Watch<RegistryEvent>;
+  watch(selected: string | RegistryWatchOptions, more?: Partial<RegistryWatchOptions>): Watch<RegistryEvent> {
+    const options = typeof selected === 'string' ? { ...more, ...selectionOfName(selected) } : selected;
     if (Object(options).service !== undefined && options.services == null)
       warnAboutUsage(
         this.connection.log,
@@ -388,11 +420,15 @@ export class RegistryClient {
   /**
    * Returns a map of a service's instances by ID, which updates automatically.
    * @example
-   * const view = quorate.registry.view('prod', 'basket');
+   * const view = quorate.registry.view('prod/basket');
    * await view.ready();
    * view.onChange(() => console.log(`${view.current.size} instances`));
    */
-  view(namespace: string, service: string, options?: RegistryViewOptions): RegistryView {
+  view(name: string, options?: RegistryViewOptions): RegistryView;
+  /** The same, with the namespace and the service apart. */
+  view(namespace: string, service: string, options?: RegistryViewOptions): RegistryView;
+  view(...args: ServiceArguments<[RegistryViewOptions?]>): RegistryView {
+    const [namespace, service, options] = splitService(args);
     const { log, tuning, startup } = this.connection;
     const allowStale = flag(options?.allowStale ?? true, 'allowStale');
     const open = (onSettings: RegistryViewOptions['onSettings']) =>

@@ -35,7 +35,7 @@ per line.
 To watch from your own code, use this package (see docs/guides/typescript.md). Save this as follow.mjs:
   import { connect } from 'quorate';
   const quorate = connect({ endpoints: '127.0.0.1:7101' });
-  for await (const event of quorate.config.watch({ namespace: 'prod' }))
+  for await (const event of quorate.config.watch('prod'))
     for (const document of event.items ?? []) console.log(document.name, document.text());
 Any other program can receive documents at startup through "quorate config env".
 
