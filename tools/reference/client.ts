@@ -17,7 +17,11 @@ const declarationPattern = new RegExp(
   String.raw`^(${docComment})?export (?:declare )?((?:abstract )?(\w+) (\w+).*\n(?:[ }\])].*\n)*)`,
   'gm',
 );
-const memberPattern = new RegExp(String.raw`^( {4}${docComment})? {4}(\S.*\n(?: {5}.*\n| {4}[}\])].*\n)*)`, 'gm');
+/** A parameter's doc comment interrupts a signature, whose rest is indented like a new member. */
+const memberPattern = new RegExp(
+  String.raw`^( {4}${docComment})? {4}((?:\S.*, \n {4}${docComment} {4})*\S.*\n(?: {5}.*\n| {4}[}\])].*\n)*)`,
+  'gm',
+);
 
 interface Declaration {
   readonly kind: string;
