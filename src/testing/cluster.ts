@@ -1,7 +1,7 @@
 /** The cluster of `quorate/testing` and `quorate up --temp`. */
 import path from 'node:path';
 import { heapPerMember } from '../base/system/memory.js';
-import { newClusterVariable } from '../base/system/parent-channel.js';
+import { newClusterVariable, temporaryKeyVariable } from '../base/system/parent-channel.js';
 import { platform } from '../base/system/platform.js';
 import { removeDirectory, temporaryDirectory } from './cleanup.js';
 import {
@@ -11,6 +11,8 @@ import {
   optionalListeners,
   releasePortsOf,
   settingsFileIn,
+  temporaryKeyName,
+  writeKeyFile,
   writeSettingsFile,
 } from './layout.js';
 import { type MemberProcess, memberCommandLine } from './member-process.js';
@@ -43,7 +45,7 @@ export class TemporaryCluster {
 
   private constructor(
     readonly members: readonly MemberAddresses[],
-    /** Holds cluster.yml, the data, and a log file for each member. */
+    /** Holds cluster.yml, a master key, the data, and a log file for each member. */
     readonly directory: string,
   ) {}
 
@@ -56,6 +58,7 @@ export class TemporaryCluster {
     const cluster = new TemporaryCluster(await membersOnFreePorts(members, listeners), temporaryDirectory());
     try {
       writeSettingsFile(cluster.directory, JSON.stringify(name), cluster.members, lines.join('\n'));
+      writeKeyFile(cluster.directory);
       await cluster.boot(cluster.members.map((member) => member.name));
       return cluster;
     } catch (error) {
@@ -176,7 +179,8 @@ export class TemporaryCluster {
     if (this.disposal !== undefined) throw new Error('the cluster has been disposed; start a new one');
     for (const name of names) {
       const command = memberCommandLine(name, settingsFileIn(this.directory), heapPerMember(this.members.length));
-      const env = this.processes.names.includes(name) ? {} : { [newClusterVariable]: '1' };
+      const isNew = !this.processes.names.includes(name);
+      const env = { [temporaryKeyVariable]: temporaryKeyName, ...(isNew && { [newClusterVariable]: '1' }) };
       this.processes.start(name, command, { supervised: true, env, logFile: path.join(this.directory, `${name}.log`) });
     }
     if (this.hasMajority) await this.agreedLeader(names);

@@ -1,4 +1,5 @@
 /** The addresses and the settings file of a cluster on this host. */
+import { randomBytes } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { formatAddress } from '../base/settings/address.js';
@@ -39,6 +40,14 @@ export function releasePortsOf({ name: _, ...addresses }: MemberAddresses): void
     releasePort(port);
     if (listener === 'nacos') releasePort(port + nacosGrpcOffset);
   }
+}
+
+export const temporaryKeyName = 'temporary';
+
+/** Writes a master key to the file that members read by default. */
+export function writeKeyFile(directory: string): void {
+  const line = `${temporaryKeyName} ${randomBytes(32).toString('base64')}\n`;
+  writeFileSync(path.join(directory, 'secrets.keys'), line, { mode: 0o600 });
 }
 
 export function settingsFileIn(directory: string): string {

@@ -13,6 +13,9 @@ export function isNewCluster(): boolean {
   return process.env[newClusterVariable] === '1';
 }
 
+/** Set by `quorate/testing` to the name of the master key that its cluster starts to use with the first secret. */
+export const temporaryKeyVariable = 'QUORATE_TEMPORARY_KEY';
+
 /**
  * The readiness query that `quorate up` sends to its members. It uses IPC because the client port may require a login.
  */

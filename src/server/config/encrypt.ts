@@ -111,7 +111,7 @@ export function nextDataKey(
   { machine: { secrets }, keyring }: Pick<Access, 'machine' | 'keyring'>,
   namespace: string,
 ): SecretKeysCommand {
-  const { master } = secrets;
+  const master = secrets.master ?? keyring.temporaryMaster();
   if (!master)
     throw new QuorateError(
       'NO_MASTER_KEY',
@@ -132,6 +132,7 @@ export async function dataKeyOf(call: Access, namespace: string): Promise<DataKe
 }
 
 async function addDataKey(call: Access, namespace: string): Promise<void> {
+  await call.keyring.useTemporaryMaster();
   const { error } = await submitAsCaller(call, nextDataKey(call, namespace));
   if (error) throw error;
 }
