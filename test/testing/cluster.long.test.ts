@@ -4,6 +4,7 @@ import path from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { connect } from '../../src/client/index.js';
 import { type ClusterOptions, startCluster } from '../../src/testing/index.js';
+import { runCli } from '../cli/run-cli.js';
 import { alive } from '../cli/up/up-process.js';
 import { collect, launch, runOrThrow, stop } from '../compat/processes.js';
 import { until } from '../support/until.js';
@@ -18,12 +19,19 @@ async function start(options: ClusterOptions) {
   return { cluster, quorate };
 }
 
-test('a cluster fails over, restarts with its data, and is disposed', async () => {
+test('a cluster stores a secret, fails over, restarts with its data, and is disposed', async () => {
   const { cluster, quorate } = await start({
     members: 3,
     settings: { raft: { heartbeat: '100ms', election: '500ms' } },
   });
-  await quorate.config.put('prod/a', 'kept');
+  expect((await quorate.changes.list()).changes.filter(({ kind }) => kind === 'encryption')).toEqual([]);
+  await quorate.config.put('prod/a', 'kept', { secret: true });
+  const addresses = ['--client', '127.0.0.1:1', '--peer', '127.0.0.1:2'];
+  const replaced = await runCli(['cluster', 'replace', 'n3', 'n4', ...addresses], {
+    endpoints: cluster.endpoints,
+  });
+  expect(replaced.errors).toContain('the cluster has secrets, so copy secrets.keys from another member to n4');
+  await quorate.cluster.removeMember('n4');
   const first = await cluster.killLeader();
   expect(alive(cluster.pid(first))).toBe(false);
   expect(await cluster.killLeader()).not.toBe(first);

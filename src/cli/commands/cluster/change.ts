@@ -4,6 +4,7 @@ import { QuorateError } from '../../../base/errors.js';
 import { type Address, formatAddress } from '../../../base/settings/address.js';
 import { lostQuorumAdvice } from '../../../base/text/lost-quorum.js';
 import { removedMemberAdvice } from '../../../base/text/removed-member.js';
+import type { QuorateClient } from '../../../client/index.js';
 import { callCommand } from '../../../terminal/call.js';
 import { escapeControls } from '../../../terminal/output/table.js';
 import { address } from '../../../terminal/parse.js';
@@ -38,6 +39,7 @@ Example:
           { member },
           () => `${name} is a learner${stayLearner ? '' : ' and becomes a voter once it has caught up'}`,
         );
+        await adviseKeyFile(client, terminal, name);
       }),
     );
 }
@@ -107,10 +109,20 @@ Example:
           .catch(explainLostQuorum);
         printResult({ member, replaces: name }, () => `${successor} will replace ${name} once it has caught up`);
         adviseClients(terminal, `unless ${name} had the same address, put ${member.clientAddress} in its place in`);
+        await adviseKeyFile(client, terminal, successor);
         const exception = successor === name ? `, unless the new ${name} runs there and uses the same files` : '';
         advise(terminal, `once the old ${name} is removed, on its host${exception}:`);
       }),
     );
+}
+
+/** Neither a join nor the log carries the master key, so a new member would fail its requests for secrets. */
+async function adviseKeyFile(client: QuorateClient, terminal: Terminal, name: string): Promise<void> {
+  // Only an administrator may ask, whereas `members` is enough for the change.
+  const status = await client.secrets.status().catch(() => undefined);
+  if (status && !status.keys.some(({ inUse }) => inUse)) return;
+  const condition = status ? 'the cluster has secrets, so' : 'if the cluster has secrets,';
+  terminal.writeError(escapeControls(`${condition} copy secrets.keys from another member to ${name} before it starts`));
 }
 
 /** Most clients know only the addresses that they were given, and lose the cluster once all of those are gone. */
