@@ -29,9 +29,9 @@ it('adds a command, flag, setting or route only by decision', () => {
   };
   expect(counts, 'if the addition is needed, update the count in test/surface.test.ts').toEqual({
     topLevelCommands: 46,
-    commands: 168,
+    commands: 169,
     globalFlags: 12,
-    flags: 758,
+    flags: 763,
     settings: 96,
     routes: 125,
   });

@@ -64,7 +64,7 @@ export const commandSections: Readonly<Record<string, Sections>> = {
   },
   'quorate service': {
     'Find and inspect': ['list', 'instances', 'health', 'watch', 'consumers'],
-    'Deploy instances': ['register', 'wait', 'drain', 'deregister'],
+    'Deploy instances': ['account', 'register', 'wait', 'drain', 'deregister'],
     'Direct traffic': ['status', 'weight', 'set'],
   },
   'quorate cluster': {

@@ -1,27 +1,23 @@
-import { lstatSync } from 'node:fs';
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import { NEVER_MS } from '../../../base/auth/never.js';
-import { replaceFile } from '../../../base/system/replace-file.js';
 import { visibleName } from '../../../base/text/visible-name.js';
-import { errorMessage } from '../../../base/thrown.js';
 import type { QuorateClient, TokenInfo } from '../../../client/index.js';
 import { reportingLosses, strangerWarning } from '../../../terminal/auth/access.js';
-import { callCommand, formatOf } from '../../../terminal/call.js';
+import { callCommand } from '../../../terminal/call.js';
 import { CommandError, CommandExit } from '../../../terminal/exit-codes.js';
 import { escapeControls, table, time } from '../../../terminal/output/table.js';
-import { duration, filePath, pair } from '../../../terminal/parse.js';
+import { pair } from '../../../terminal/parse.js';
 import { type Session, withClient } from '../../../terminal/session.js';
 import type { Terminal } from '../../../terminal/terminal.js';
 import { authName, checkTokenName, lines, permissionsText, repeated, ruleText } from '../../auth/names.js';
+import { checkTokenFile, deliverToken, outOption, type TokenOptions, ttlOption } from '../../auth/new-token.js';
 import { revokeTokenLine } from '../../remains/endings.js';
 import { type KeepOptions, keepOption, takeAway } from '../../remains/take-away.js';
 
-interface CreateOptions {
+interface CreateOptions extends TokenOptions {
   readonly for?: string;
   readonly grant?: readonly string[];
   readonly secrets?: boolean;
-  readonly ttl?: number;
-  readonly out?: string;
   readonly issuer?: string;
   readonly claim?: Readonly<Record<string, string>>;
 }
@@ -43,8 +39,8 @@ function createCommand(terminal: Terminal): Command {
     .option('--for <user>', 'user who owns the token (default: the current user)', authName)
     .option('--grant <grant>', 'limit the token to this permission (repeatable; see "quorate grant --help")', repeated)
     .option('--secrets', 'also let the token read the secrets that its user may read')
-    .option('--ttl <duration>', 'lifetime of the token (default: 90d)', duration)
-    .option('--out <file>', 'write the token to this file, readable only by you', filePath)
+    .addOption(ttlOption())
+    .addOption(outOption())
     .addOption(
       new Option('--issuer <name>', 'create a rule for the JWTs of this issuer, not a secret').conflicts('out'),
     )
@@ -66,13 +62,11 @@ Examples:
     .action((name: string, options: CreateOptions, command: Command) =>
       withClient(command, terminal, async (session) => {
         const { client, printResult } = session;
-        const { out, grant: grants, ttl: ttlMs, secrets } = options;
+        const { grant: grants, ttl: ttlMs, secrets } = options;
         const { issuer, claim: claims } = options;
         if ((issuer === undefined) !== (claims === undefined))
           throw new CommandError('a rule needs both --issuer and at least one --claim', CommandExit.USAGE);
-        // Writing the token replaces the --out path with a new file, which would destroy a device or a symlink.
-        if (out !== undefined && lstatSync(out, { throwIfNoEntry: false })?.isFile() === false)
-          throw new CommandError(`${out} is not a regular file; omit --out to print the token`, CommandExit.USAGE);
+        checkTokenFile(options);
         const user = await ownerOf(client, options.for);
         if (issuer !== undefined && claims) {
           const { result: rule } = await reportingLosses(session, () =>
@@ -81,24 +75,12 @@ Examples:
           await warnAboutStrangers(session, [rule]);
           return printResult(rule, lines(`rule ${name} of ${user}: accepts ${ruleText({ issuer, claims })}`));
         }
-        const { secret, ...token } = await client.auth.createToken(name, { user, grants, ttlMs, secrets });
+        const token = await client.auth.createToken(name, { user, grants, ttlMs, secrets });
         if (secrets && !token.permissions.some((each) => each === 'admin' || each.startsWith('config secrets ')))
           terminal.writeError(
             `warning: the token can read no secrets yet: that needs a "config secrets" grant in a role of ${escapeControls(user)}, for documents that the token may read`,
           );
-        const summary = `token ${name} of ${user}: expires ${time(token.expiresAt.getTime())}`;
-        if (out === undefined || out === '-') {
-          if (!formatOf(command)) terminal.writeError(`${escapeControls(summary)}; it will not be shown again`);
-          return printResult({ ...token, secret }, () => secret);
-        }
-        await replaceFile(out, `${secret}\n`).catch(async (error: unknown) => {
-          const outcome = await client.auth.revokeToken(name, { user }).then(
-            () => 'the token was revoked',
-            () => 'revoke the token with "quorate token revoke"',
-          );
-          throw new CommandError(`cannot write ${out} (${errorMessage(error)}); ${outcome}`);
-        });
-        printResult({ ...token, file: out }, lines(`${summary}; saved to ${out}`));
+        await deliverToken(session, command, token, options);
       }),
     );
 }

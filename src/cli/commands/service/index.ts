@@ -7,6 +7,7 @@ export function serviceCommands(): Command {
   return withSubcommands(
     callCommand('service', 'service discovery: register, find, health-check and drain service instances'),
     {
+      account: async () => (await import('./account.js')).accountCommand,
       register: async () => (await import('./register.js')).registerCommand,
       deregister: async () => (await import('./deregister.js')).deregisterCommand,
       list: async () => (await import('./list.js')).listCommand,
