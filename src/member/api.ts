@@ -70,6 +70,7 @@ import { LazyWebhooks } from '../server/webhooks/lazy.js';
 import type { MemberSafeguardsIn } from '../wire/proto/gen/quorate.js';
 import { ClientPort } from './client-port.js';
 import { ProbePort } from './probe-port.js';
+import { temporaryKeyOf } from './temporary-key.js';
 
 export interface ApiOptions {
   /** host:port of the client port. */
@@ -160,7 +161,7 @@ interface Mount extends ApiOptions {
 
 export function assembleApi(options: ApiOptions): Api {
   const { replica, log, tls, enabled } = options;
-  const keyring = new Keyring(replica, options.keyFile);
+  const keyring = new Keyring(replica, options.keyFile, temporaryKeyOf(replica));
   const issuers = new Issuers({ replica, keyring, access: options.issuers, alarms: options.alarms });
   const authenticator = new Authenticator(replica, options.hasher, issuers);
   const singleSignOn = new SingleSignOn(replica, issuers, authenticator);

@@ -1,16 +1,20 @@
 import { RecentMap } from '../../base/collections/recent-map.js';
 import { QuorateError } from '../../base/errors.js';
-import { temporaryKeyVariable } from '../../base/system/parent-channel.js';
+import type { StateMachine } from '../../core/machine/state-machine.js';
 import type { ConfigVersion } from '../../core/model/config-keys.js';
 import { isSameMaster, isSecret, type MasterKeyId, type WrappedKey } from '../../core/model/secret.js';
-import type { Replica } from '../../replica/types.js';
-import { submitAsMember } from '../../replica/writes/submit.js';
 import { DataKey, keyNumberOf, type MasterKey } from './cipher.js';
 import { type KeyFile, readKeyFile } from './key-file.js';
 
 export type StoredContent = Pick<ConfigVersion, 'namespace' | 'key' | 'value' | 'sha256'> & {
   readonly revision?: number;
 };
+
+/** The master key of a temporary cluster, which needs no `secrets use`. */
+export interface TemporaryKey {
+  readonly name: string;
+  use(master: MasterKeyId): Promise<void>;
+}
 
 const maxCachedKeys = 1_024;
 
@@ -23,8 +27,9 @@ export class Keyring {
   private readonly unwrapped = new RecentMap<string, DataKey>(maxCachedKeys);
 
   constructor(
-    private readonly replica: Pick<Replica, 'machine' | 'submit'>,
+    private readonly replica: { readonly machine: StateMachine },
     private readonly file?: string,
+    private readonly temporary?: TemporaryKey,
   ) {}
 
   readFile(): Omit<KeyFile, 'text'> {
@@ -33,16 +38,14 @@ export class Keyring {
 
   /** Returns the key that a temporary cluster uses unless `secrets use` has chosen another. */
   temporaryMaster(): MasterKeyId | undefined {
-    const name = process.env[temporaryKeyVariable];
+    const name = this.temporary?.name;
     return name ? this.readFile().keys.find(({ id }) => id.name === name)?.id : undefined;
   }
 
   /** Called for the first secret. At the start, it would add a revision and a timeline entry to every test's cluster. */
   async useTemporaryMaster(): Promise<void> {
     const master = this.replica.machine.secrets.master ? undefined : this.temporaryMaster();
-    if (!master) return;
-    const { error } = await submitAsMember(this.replica, { kind: 'secretKeys', action: 'use', master });
-    if (error) throw error;
+    if (master) await this.temporary?.use(master);
   }
 
   /** @throws QuorateError MASTER_KEY_MISSING */
