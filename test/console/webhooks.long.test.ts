@@ -63,7 +63,10 @@ describeInBrowser('the webhooks view', (visit) => {
 
     const limited = await (await visit(cluster.endpoints)).open('/');
     await logIn(limited, 'ann');
-    await sees(limited, 'Webhook deploys was paused');
+    await sees(limited, 'Alarm “webhook”');
+    for (const route of ['cluster', 'conditions'])
+      expect(await (await limited.request.get(`/api/v1/${route}`)).text()).not.toMatch(/deploys|HTTP 410/);
+    expect(cluster.output('n1')).toContain('webhook deploys was paused: the receiver returned HTTP 410');
     await follow(limited, /View webhooks/);
     await sees(limited, 'You do not have access to webhooks');
     await expectAccessible(limited);

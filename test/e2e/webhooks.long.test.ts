@@ -119,7 +119,7 @@ it('isolates and reports a broken and a hanging receiver, without disclosing the
   await drained('works');
   const status = await until('the status has the alarm', async () => {
     const { output } = await quorate(cluster, 'status');
-    return output.includes('alarm: webhook gone was paused: the receiver returned HTTP 410') && output;
+    return output.includes('alarm: a webhook is failing') && output;
   });
   const test = await quorate(cluster, 'webhook', 'test', 'gone');
   expect([test.code, test.errors]).toEqual([1, expect.stringContaining('HTTP 410')]);

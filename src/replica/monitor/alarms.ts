@@ -44,8 +44,13 @@ export interface Alarm {
   readonly member: MemberId;
   /** When the problem was detected, by the wall clock. */
   readonly since: number;
-  /** Describes the problem and the fix. Alarms with the same message are reported as one problem. */
+  /**
+   * Describes the problem and the fix, for anyone who may read the cluster status. Alarms with the same message are
+   * reported as one problem.
+   */
   readonly message: string;
+  /** Names and errors that only administrators may see. They are logged, and sent to nobody. */
+  readonly detail?: string;
   /** True for a `diskfull` alarm that rejects no writes, because the quorum can do without the member. */
   readonly isContained?: boolean;
 }
@@ -66,10 +71,10 @@ export class Alarms {
   set(kind: AlarmKind, alarms: readonly Alarm[]): void {
     const before = this.active.filter((alarm) => alarm.kind === kind);
     this.active = [...this.active.filter((alarm) => alarm.kind !== kind), ...alarms];
-    const messages = new Set(alarms.map(({ message }) => message));
+    const messages = new Set(alarms.map(logText));
     const runbook = `docs/operations/runbook.md#alarm-${kind}`;
     for (const message of messages)
-      if (!before.some((alarm) => alarm.message === message))
+      if (!before.some((alarm) => logText(alarm) === message))
         this.log.warn({ alarm: kind, members: this.names(alarms, message), runbook }, message);
     const cleared = before.filter(({ member }) => !alarms.some((alarm) => alarm.member === member));
     if (cleared.length > 0) this.log.warn({ alarm: kind, members: this.names(cleared) }, 'alarm cleared');
@@ -77,7 +82,11 @@ export class Alarms {
 
   private names(alarms: readonly Alarm[], message?: string): string[] {
     return alarms.flatMap((alarm) =>
-      message === undefined || alarm.message === message ? this.nameOf(alarm.member) : [],
+      message === undefined || logText(alarm) === message ? this.nameOf(alarm.member) : [],
     );
   }
+}
+
+function logText({ message, detail }: Alarm): string {
+  return detail ?? message;
 }

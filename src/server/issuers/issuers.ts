@@ -180,7 +180,8 @@ export class Issuers {
       return failure ? { ...failure, message: `issuer ${issuer.name}: ${failure.message}; ${effect}` } : [];
     });
     const since = Math.min(...problems.map(({ sinceMs }) => sinceMs));
-    const message = problems.map((problem) => problem.message).join('. ');
-    this.options.alarms?.set('issuer', problems.length > 0 ? [{ kind: 'issuer', member, since, message }] : []);
+    const detail = problems.map((problem) => problem.message).join('. ');
+    const message = `the keys of an issuer cannot be fetched; the member's log and "quorate issuer test NAME" say why`;
+    this.options.alarms?.set('issuer', problems.length > 0 ? [{ kind: 'issuer', member, since, message, detail }] : []);
   }
 }

@@ -93,7 +93,10 @@ export class Webhooks {
     });
     if (problems.length === 0) return [];
     const since = Math.min(...problems.map((each) => each.since));
-    const message = `${problems.map(({ text }) => text).join('; ')}; "quorate webhook list" shows details`;
-    return [{ kind: 'webhook', member, since, message }];
+    const remedy = '"quorate webhook list" shows an administrator the details';
+    const message = `a webhook is failing, is behind or has dropped events; ${remedy}`;
+    return [
+      { kind: 'webhook', member, since, message, detail: [...problems.map(({ text }) => text), remedy].join('; ') },
+    ];
   }
 }

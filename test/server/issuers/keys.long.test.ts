@@ -80,7 +80,8 @@ it.each<[string, (response: ServerResponse) => unknown, RegExp]>([
   expect(failed.error).toMatch(error);
   expect(idsOf(failed)).toEqual(before);
   tickAfter(0);
-  expect(site.alarms).toMatchObject([{ kind: 'issuer', message: expect.stringContaining(failed.error) }]);
+  expect(site.alarms).toMatchObject([{ kind: 'issuer', detail: expect.stringContaining(failed.error) }]);
+  expect(site.alarms[0]?.message).not.toContain(failed.error);
   expect(JSON.stringify(site.alarms) + site.logged).not.toContain('MARKER');
 
   site.issuer.onKeys = undefined;
