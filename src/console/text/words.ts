@@ -1,3 +1,5 @@
+import { withoutFlags } from './advice.js';
+
 export function number(value: number): string {
   return String(Math.round(value)).replace(/\B(?=(\d{3})+$)/g, ',');
 }
@@ -20,9 +22,9 @@ export function size(bytes: number): string {
   return `${value < 10 ? Number(value.toFixed(1)) : number(value)} ${units[power]}`;
 }
 
-/** Capitalizes a server message and adds a period. A leading name such as n1 is left unchanged. */
+/** Rewords a server message for the console, capitalizes it and adds a period. A leading name such as n1 stays. */
 export function sentence(text: string): string {
-  const capitalized = text.replace(/^[a-z](?=[a-z]* )/, (letter) => letter.toUpperCase());
+  const capitalized = withoutFlags(text).replace(/^[a-z](?=[a-z]* )/, (letter) => letter.toUpperCase());
   return /[.?]$|^$/.test(capitalized) ? capitalized : `${capitalized}.`;
 }
 
