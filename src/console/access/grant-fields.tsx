@@ -1,12 +1,16 @@
 import { useId } from 'preact/hooks';
 import { Button } from '../ui/button.js';
+import { Checkbox } from '../ui/checkbox.js';
 import { TextField } from '../ui/text-field.js';
-import { type GrantDraft, namesHint, newGrant, permissions } from './grants.js';
+import { type GrantDraft, nameProblem, namesHint, newGrant, permissions, takesRange } from './grants.js';
 
 /** The fields of one grant. */
 export function GrantFields({ grant, onChange }: { grant: GrantDraft; onChange: (grant: GrantDraft) => void }) {
   const id = useId();
   const hint = namesHint(grant.permission);
+  const { end } = grant;
+  const choose = (permission: string) =>
+    onChange({ ...grant, permission, end: takesRange(permission) ? end : undefined });
   return (
     <div class="grant">
       <div class="field">
@@ -15,7 +19,7 @@ export function GrantFields({ grant, onChange }: { grant: GrantDraft; onChange: 
           id={id}
           aria-describedby={`${id}-note`}
           value={grant.permission}
-          onChange={(event) => onChange({ ...grant, permission: event.currentTarget.value })}
+          onChange={(event) => choose(event.currentTarget.value)}
         >
           {Object.keys(permissions).map((permission) => (
             <option key={permission}>{permission}</option>
@@ -27,11 +31,27 @@ export function GrantFields({ grant, onChange }: { grant: GrantDraft; onChange: 
       </div>
       {hint && (
         <TextField
-          label="Applies to"
-          hint={hint}
+          label={end === undefined ? 'Applies to' : 'From'}
+          hint={end === undefined ? hint : 'The first key of the range.'}
+          problem={nameProblem(grant.names)}
           required
           value={grant.names}
           onChange={(names) => onChange({ ...grant, names })}
+        />
+      )}
+      {takesRange(grant.permission) && (
+        <Checkbox checked={end !== undefined} onChange={(on) => onChange({ ...grant, end: on ? '' : undefined })}>
+          A range of keys
+        </Checkbox>
+      )}
+      {end !== undefined && (
+        <TextField
+          label="Up to"
+          hint="The grant covers every key that sorts from the first one up to, but not including, this one."
+          problem={nameProblem(end)}
+          required
+          value={end}
+          onChange={(end) => onChange({ ...grant, end })}
         />
       )}
     </div>

@@ -30,7 +30,10 @@ const namesHints: Readonly<Partial<Record<string, string>>> = {
 
 export interface GrantDraft {
   readonly permission: string;
+  /** A name, a prefix followed by `*`, or the start of a range. */
   readonly names: string;
+  /** The end of a range of keys. Undefined unless the user has asked for a range. */
+  readonly end?: string | undefined;
 }
 
 export const newGrant: GrantDraft = { permission: 'config read', names: '' };
@@ -40,6 +43,28 @@ export function namesHint(permission: string): string | undefined {
   return namesHints[permission.split(' ')[0] ?? ''];
 }
 
-export function grantText({ permission, names }: GrantDraft): string {
-  return namesHint(permission) ? `${permission} ${names.trim()}` : permission;
+export function takesRange(permission: string): boolean {
+  return permission.startsWith('key ');
+}
+
+/** A member would read two keys as the ends of a range, and grant every key between them. */
+export function nameProblem(typed = ''): string | undefined {
+  return /\s/.test(typed.trim()) ? 'Enter one name without spaces, and add a grant for each other one.' : undefined;
+}
+
+/** Returns the reason why these grants cannot be sent, if there is one. */
+export function grantsProblem(grants: readonly GrantDraft[]): string | undefined {
+  const isHalfRange = (grant: GrantDraft) => grant.end !== undefined && namesOf(grant).includes('');
+  return grants.some(isHalfRange)
+    ? 'Enter both ends of the range'
+    : grants.flatMap(namesOf).map(nameProblem).find(Boolean);
+}
+
+export function grantText(grant: GrantDraft): string {
+  return [grant.permission, ...namesOf(grant)].join(' ');
+}
+
+function namesOf({ permission, names, end }: GrantDraft): string[] {
+  if (!namesHint(permission)) return [];
+  return (end === undefined ? [names] : [names, end]).map((name) => name.trim());
 }

@@ -9,7 +9,7 @@ import { WriteFailure } from '../ui/notice.js';
 import { TextField } from '../ui/text-field.js';
 import { WriteDialog } from '../ui/write-dialog.js';
 import { GrantFields, GrantList } from './grant-fields.js';
-import { grantText, newGrant } from './grants.js';
+import { grantsProblem, grantText, newGrant } from './grants.js';
 
 /** The roles that apply without being assigned, and to whom. */
 export const builtInRoles: ReadonlyMap<string, string> = new Map([
@@ -25,6 +25,7 @@ export function NewRoleDialog({ onClose }: { onClose: () => void }) {
       title="New role"
       button="Add role"
       busy="Adding…"
+      disabled={grantsProblem(grants)}
       whether="the role was added"
       send={(requestId) => api('POST /roles', { role: name.trim(), grants: grants.map(grantText), requestId })}
       onClose={onClose}
@@ -53,7 +54,7 @@ export function RoleDialog(props: Props) {
   const add = () =>
     write.run(async (requestId) => {
       await api('POST /roles/{role}/grants', { role, grants: [grantText(grant)], requestId });
-      setGrant({ ...grant, names: '' });
+      setGrant({ permission: grant.permission, names: '' });
     });
   const revoke = (text: string) =>
     write.run(async (requestId) => {
@@ -72,7 +73,7 @@ export function RoleDialog(props: Props) {
         Delete
       </Button>
       <Button onClick={onClose}>Close</Button>
-      <Button kind="main" submit writes busy={write.busy && 'Saving…'}>
+      <Button kind="main" submit writes disabled={grantsProblem([grant])} busy={write.busy && 'Saving…'}>
         Add grant
       </Button>
     </>

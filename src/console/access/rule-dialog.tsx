@@ -5,7 +5,7 @@ import { Checkbox } from '../ui/checkbox.js';
 import { TextField } from '../ui/text-field.js';
 import { WriteDialog } from '../ui/write-dialog.js';
 import { GrantList } from './grant-fields.js';
-import { type GrantDraft, grantText } from './grants.js';
+import { type GrantDraft, grantsProblem, grantText } from './grants.js';
 import { PairsField, pairsOf } from './pairs-field.js';
 import { UserField } from './token-dialogs.js';
 
@@ -29,7 +29,11 @@ export function NewRuleDialog({ onClose }: { onClose: () => void }) {
       title="New rule"
       button="Create rule"
       busy="Creating…"
-      disabled={(!issuer && 'Add an issuer with an audience first') || (!isValid && 'Write one condition per claim')}
+      disabled={
+        (!issuer && 'Add an issuer with an audience first') ||
+        (!isValid && 'Write one condition per claim') ||
+        grantsProblem(grants)
+      }
       whether="the rule was created"
       send={(requestId) => api('POST /rules', { ...fields, requestId })}
       onClose={onClose}

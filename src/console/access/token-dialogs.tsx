@@ -13,7 +13,7 @@ import { TextField } from '../ui/text-field.js';
 import { WriteDialog } from '../ui/write-dialog.js';
 import { readUsers } from './accounts.js';
 import { GrantList } from './grant-fields.js';
-import { type GrantDraft, grantText } from './grants.js';
+import { type GrantDraft, grantsProblem, grantText } from './grants.js';
 
 const dayMs = 86_400_000;
 const lifetimesInDays = [1, 7, 30, 90, 365, 3_650];
@@ -36,6 +36,7 @@ export function NewTokenDialog({ onClose }: { onClose: () => void }) {
       title="New token"
       button="Create token"
       busy="Creating…"
+      disabled={grantsProblem(grants)}
       whether="the token was created"
       send={(requestId) => api('POST /tokens', { ...fields, requestId })}
       onDone={() => setCreated(true)}

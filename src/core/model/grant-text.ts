@@ -49,6 +49,26 @@ export function parseGrant(text: string): Grant {
   return { kind, verb, ...(kind === 'key' ? keysIn(text, name, end) : namesIn(text, kind, name)) };
 }
 
+/** Matches the comma in `key read apps/, web/`, which looks like a list but is the range from "apps/," to "web/". */
+const listComma = /(?<=^\s*key\s+\S+\s+\S*),(?=\s+\S)/;
+
+/**
+ * Returns a grant that a person has typed. Stored grants are not checked, so that they can still be read and revoked.
+ * @throws QuorateError INVALID_FIELD
+ */
+export function checkTypedGrant(text: string): string {
+  if (text.length > limits.grantLength || !listComma.test(text)) return text;
+  throw invalidGrant(
+    text,
+    'is a range that includes every key between the two: write one grant for each key or prefix, or write the comma as %2C if the range starts with it',
+  );
+}
+
+/** Spells a stored grant so that checkTypedGrant accepts it. */
+export function asTypedGrant(text: string): string {
+  return text.replace(listComma, '%2C');
+}
+
 /** Parses the output of namesText. Returns undefined if the text is invalid. */
 export function parseNames(text: string): Names | undefined {
   try {

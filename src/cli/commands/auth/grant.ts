@@ -1,4 +1,5 @@
 import type { Command } from 'commander';
+import { checkTypedGrant } from '../../../core/model/grant-text.js';
 import { reportingLosses } from '../../../terminal/auth/access.js';
 import { callCommand } from '../../../terminal/call.js';
 import { withClient } from '../../../terminal/session.js';
@@ -31,7 +32,7 @@ Examples:
     )
     .action((role: string, words: string[], _options: object, command: Command) =>
       withClient(command, terminal, async ({ client, printResult }) => {
-        const grant = grantOf(words);
+        const grant = checkTypedGrant(grantOf(words));
         await client.auth.grant(role, grant);
         printResult({ role, grant }, lines(`role ${role}: granted ${grant}`));
       }),

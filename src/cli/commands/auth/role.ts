@@ -1,4 +1,5 @@
 import type { Command } from 'commander';
+import { checkTypedGrant } from '../../../core/model/grant-text.js';
 import { reportingLosses } from '../../../terminal/auth/access.js';
 import { allRoles, roleNamed } from '../../../terminal/auth/roles.js';
 import { callCommand } from '../../../terminal/call.js';
@@ -30,7 +31,7 @@ Examples:
     )
     .action((role: string, { grant: grants = [] }: { grant?: string[] }, command: Command) =>
       withClient(command, terminal, async ({ client, printResult }) => {
-        await client.auth.addRole(role, grants);
+        await client.auth.addRole(role, grants.map(checkTypedGrant));
         printResult({ role, grants }, lines(`role ${role}: added`));
       }),
     );

@@ -2,6 +2,7 @@ import { type Command, InvalidArgumentError, Option } from 'commander';
 import { NEVER_MS } from '../../../base/auth/never.js';
 import { visibleName } from '../../../base/text/visible-name.js';
 import type { QuorateClient, TokenInfo } from '../../../client/index.js';
+import { checkTypedGrant } from '../../../core/model/grant-text.js';
 import { reportingLosses, strangerWarning } from '../../../terminal/auth/access.js';
 import { callCommand } from '../../../terminal/call.js';
 import { CommandError, CommandExit } from '../../../terminal/exit-codes.js';
@@ -62,7 +63,8 @@ Examples:
     .action((name: string, options: CreateOptions, command: Command) =>
       withClient(command, terminal, async (session) => {
         const { client, printResult } = session;
-        const { grant: grants, ttl: ttlMs, secrets } = options;
+        const { ttl: ttlMs, secrets } = options;
+        const grants = options.grant?.map(checkTypedGrant);
         const { issuer, claim: claims } = options;
         if ((issuer === undefined) !== (claims === undefined))
           throw new CommandError('a rule needs both --issuer and at least one --claim', CommandExit.USAGE);

@@ -1,6 +1,7 @@
 import type { Command } from 'commander';
 import { visibleName } from '../../../base/text/visible-name.js';
 import type { Allowed } from '../../../client/index.js';
+import { checkTypedGrant } from '../../../core/model/grant-text.js';
 import { callCommand } from '../../../terminal/call.js';
 import { counted, escapeControls, table } from '../../../terminal/output/table.js';
 import { withClient } from '../../../terminal/session.js';
@@ -32,7 +33,7 @@ Examples:
     .action((words: string[], _options: object, command: Command) =>
       withClient(command, terminal, async ({ client, printResult }) => {
         const kind = kindOfVerb.get(words[0]?.split(' ')[0] ?? '');
-        const grant = grantOf(kind ? [kind, ...words] : words);
+        const grant = checkTypedGrant(grantOf(kind ? [kind, ...words] : words));
         const allowed = await client.auth.whoCan(grant);
         printResult({ grant, ...allowed }, () => allowedText(allowed));
       }),

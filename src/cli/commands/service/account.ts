@@ -2,6 +2,7 @@ import { type Command, InvalidArgumentError } from 'commander';
 import { QuorateError } from '../../../base/errors.js';
 import { errorMessage } from '../../../base/thrown.js';
 import type { AuthClient } from '../../../client/index.js';
+import { checkTypedGrant } from '../../../core/model/grant-text.js';
 import { checkNamespace, checkServiceName } from '../../../core/model/validate.js';
 import { callCommand } from '../../../terminal/call.js';
 import { CommandError, CommandExit } from '../../../terminal/exit-codes.js';
@@ -47,7 +48,7 @@ Examples:
           checkServiceName(service);
           checkTokenFile(options);
           const name = `${namespace}/${service}`;
-          const grants = grantsOf(name, options);
+          const grants = grantsOf(name, options).map(checkTypedGrant);
           const secrets = grants.some((grant) => /^\s*config\s+secrets\s/.test(grant));
           const created: Created[] = [];
           try {

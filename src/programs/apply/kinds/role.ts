@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { limits } from '../../../base/limits.js';
-import { grantText, parseGrant } from '../../../core/model/grant-text.js';
+import { asTypedGrant, checkTypedGrant, grantText, parseGrant } from '../../../core/model/grant-text.js';
 import { ANONYMOUS_ROLE, DNS_ROLE, ROOT_ROLE } from '../../../core/model/users.js';
 import { checkAtMost, checkAuthName } from '../../../core/model/validate.js';
 import { CommandError } from '../../../terminal/exit-codes.js';
@@ -29,7 +29,7 @@ export const roleKind: ResourceKind<Role, Role> = {
   read: async ({ client }) =>
     (await client.auth.roles()).map(({ name, grants }) => [name, withoutDefaults({ grants: sortedSet(grants) })]),
   desired(name, { grants: written = [] }) {
-    const grants = sortedSet(written.map((each) => grantText(parseGrant(each))));
+    const grants = sortedSet(written.map((each) => grantText(parseGrant(checkTypedGrant(each)))));
     checkAtMost('grants', grants.join('').length, 'characters', limits.roleGrantBytes);
     if ((name === ANONYMOUS_ROLE || name === DNS_ROLE) && grants.includes('admin'))
       throw new CommandError('this role needs no login, so it must not have the permission "admin"');
@@ -45,4 +45,5 @@ export const roleKind: ResourceKind<Role, Role> = {
     if (removed.length > 0) steps.push({ phase: 'remove', run: () => auth.revoke(name, removed) });
     return steps;
   },
+  describe: (_name, { grants }) => withoutDefaults({ grants: grants?.map(asTypedGrant) }),
 };

@@ -1,7 +1,7 @@
 import * as z from 'zod';
 import { NEVER_MS } from '../../../base/auth/never.js';
 import { limits } from '../../../base/limits.js';
-import { grantText, parseGrant } from '../../../core/model/grant-text.js';
+import { asTypedGrant, checkTypedGrant, grantText, parseGrant } from '../../../core/model/grant-text.js';
 import { missingAccountClaim } from '../../../core/model/known-issuers.js';
 import { Permissions } from '../../../core/model/permissions.js';
 import { conditionsOf } from '../../../core/model/rule.js';
@@ -44,7 +44,7 @@ export const ruleKind: ResourceKind<Spec, Rule> = {
     checkIssuerName(issuer, 'issuer');
     const claims = Object.fromEntries(Object.entries(given).map(([claim, value]) => [claim, String(value)]));
     conditionsOf(claims);
-    const stored = storedGrants(grants, secrets);
+    const stored = storedGrants(grants.map(checkTypedGrant), secrets);
     checkAtMost('grants', stored.join('').length, 'characters', limits.tokenGrantBytes);
     return { issuer, claims, ...shortest(stored) };
   },
@@ -63,7 +63,8 @@ export const ruleKind: ResourceKind<Spec, Rule> = {
       if (problem) yield { name, message: `rule ${name} ${problem}` };
     }
   },
-  describe: (_name, { expires: _expires, ...entry }) => entry,
+  describe: (_name, { expires: _expires, ...entry }) =>
+    entry.grants ? { ...entry, grants: entry.grants.map(asTypedGrant) } : entry,
 };
 
 async function read({ client }: Cluster): Promise<[string, Rule][]> {
