@@ -48,7 +48,9 @@ export function extentText({ steps, revisions }: UndoPlan): string {
 export async function stepDiff(config: ConfigClient, step: UndoStep, terminal: Terminal): Promise<string | undefined> {
   const { fromText = '', toText = '' } = step;
   if (step.kind === 'schema') return diffText(difference(Buffer.from(fromText), Buffer.from(toText)), terminal);
-  if (step.kind !== 'document' || step.action === 'merge' || step.action === 'none') return undefined;
+  if (step.kind !== 'document' || (step.action === 'merge' && !step.remerged) || step.action === 'none')
+    return undefined;
+  if (step.remerged && step.mergedText === undefined) return '(no diff: the merged values are too large for a preview)';
   const name = { namespace: step.namespace, key: step.name };
   const read = async (version: number | undefined, withoutValues: boolean) =>
     version ? (await config.history(name, { limit: 1, beforeVersion: version + 1, withoutValues }))[0] : undefined;
@@ -56,5 +58,6 @@ export async function stepDiff(config: ConfigClient, step: UndoStep, terminal: T
     Promise.all([read(step.fromVersion, withoutValues), read(step.toVersion, withoutValues)]);
   if ((await sides(true)).some((side) => side?.secret)) return '(secret)';
   const [from, to] = await sides(false);
+  if (step.mergedText !== undefined) return diffText(difference(from?.value, Buffer.from(step.mergedText)), terminal);
   return placeholderFor(to) ?? diffText(difference(from?.value, to?.value), terminal);
 }

@@ -5,6 +5,7 @@ import type { UndoPlan, UndoStep } from '../../wire/http/undo.js';
 import type { Live } from '../data/use-live.js';
 import { Comment } from '../documents/comment.js';
 import { useAuthor } from '../documents/permissions.js';
+import { withoutFlags } from '../text/advice.js';
 import { count, sentence } from '../text/words.js';
 import { Button } from '../ui/button.js';
 import { Checkbox } from '../ui/checkbox.js';
@@ -32,6 +33,7 @@ interface Confirmation {
 interface Props {
   readonly title: string;
   readonly button: string;
+  readonly harms?: boolean;
   /** The result of a dry run. Its data is null while the form is incomplete. */
   readonly preview: Live<UndoPlan | null>;
   /** The reason why the form is incomplete. */
@@ -45,6 +47,10 @@ interface Props {
   readonly options?: ComponentChildren;
   readonly onClose: () => void;
   readonly children: ComponentChildren;
+}
+
+export function isTaken({ blocked, action }: UndoStep): boolean {
+  return !blocked && action !== 'none';
 }
 
 export function useUndoOverride() {
@@ -61,7 +67,7 @@ export function PlanDialog({ preview, problem, apply, override, options, childre
   const again = useConsent(plan);
   const steps = plan?.steps ?? [];
   const blocked = steps.filter((step) => step.blocked).length;
-  const possible = steps.filter((step) => !step.blocked && step.action !== 'none');
+  const possible = steps.filter(isTaken);
   const discards = possible.some((step) => step.changedSince);
   const repeats = possible.some((step) => step.recentRollback);
   const disabled =
@@ -186,8 +192,10 @@ function Left({ of: { left = [], moreLeft = 0 } }: { of: UndoPlan }) {
 }
 
 function Step({ of, showsDiff }: { of: UndoStep; showsDiff: boolean }) {
-  const { namespace, name, fromVersion = 0, toVersion = 0 } = of;
-  const hasDiff = of.kind === 'document' && !of.blocked && ['restore', 'recreate', 'delete'].includes(of.action);
+  const { namespace, name, fromVersion = 0, toVersion = 0, remerged, mergedText } = of;
+  const isTooLarge = remerged && mergedText === undefined;
+  const hasContent = remerged || ['restore', 'recreate', 'delete'].includes(of.action);
+  const hasDiff = of.kind === 'document' && !of.blocked && hasContent && !isTooLarge;
   const cautions = [of.changedSince ?? [], of.warnings].flat();
   return (
     <li>
@@ -197,13 +205,14 @@ function Step({ of, showsDiff }: { of: UndoStep; showsDiff: boolean }) {
         </strong>
         : {of.summary}
       </p>
-      {of.blocked && <State tone="bad">Blocked: {of.blocked}</State>}
+      {of.blocked && <State tone="bad">Blocked: {withoutFlags(of.blocked)}</State>}
       {cautions.map((caution) => (
         <State key={caution} tone="warn">
           {sentence(caution)}
         </State>
       ))}
       {of.kind === 'schema' && <SchemaDiff before={of.fromText} after={of.toText} startsOpen={showsDiff} />}
+      {isTooLarge && <p class="hint">No diff: the merged values are too large for a preview.</p>}
       {hasDiff && (
         <VersionDiff
           label="Diff"
@@ -211,6 +220,7 @@ function Step({ of, showsDiff }: { of: UndoStep; showsDiff: boolean }) {
           name={{ namespace, key: name }}
           from={fromVersion}
           to={toVersion}
+          toText={mergedText}
         />
       )}
     </li>

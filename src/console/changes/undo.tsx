@@ -4,6 +4,7 @@ import type { ChangeEntry } from '../../wire/http/change-log.js';
 import { api } from '../data/api.js';
 import { useLive } from '../data/use-live.js';
 import { useForce } from '../services/use-force.js';
+import { count } from '../text/words.js';
 import { Button } from '../ui/button.js';
 import { Checkbox } from '../ui/checkbox.js';
 import { Icon } from '../ui/icon.js';
@@ -59,7 +60,7 @@ function UndoDialog({ of, onClose }: { of: ChangeEntry; onClose: () => void }) {
   );
   return (
     <PlanDialog
-      title={`Undo change ${id}?`}
+      title={`Undo change ${id}${whole ? `, and ${count(groupSize - 1, 'more entry', 'more entries')}` : ''}?`}
       button="Undo change"
       preview={preview}
       override={override}

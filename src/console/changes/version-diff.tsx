@@ -17,6 +17,8 @@ interface Props {
   /** A version, or 0 if the document does not exist on that side. */
   readonly from: number;
   readonly to: number;
+  /** A value that has no version yet. It replaces that of `to`. */
+  readonly toText?: string | undefined;
 }
 
 interface Disclosure {
@@ -61,18 +63,27 @@ export function TextDiff({ before, after }: Texts) {
 }
 
 function useContent(text = '') {
-  return useMemo(() => contentOf(new TextEncoder().encode(text)), [text]);
+  return useMemo(() => contentOfText(text), [text]);
 }
 
-export function LoadedDiff({ name: { namespace, key }, from, to }: Props) {
+function contentOfText(text: string) {
+  return contentOf(new TextEncoder().encode(text));
+}
+
+export function LoadedDiff({ name: { namespace, key }, from, to, toText }: Props) {
   const read = async (version: number) =>
     version
       ? contentOfDocument(await api('GET /documents/{namespace}/{key...}', { namespace, key, version, stale: true }))
       : noContent;
-  const live = useLive(() => Promise.all([read(from), read(to)]), [namespace, key, from, to]);
+  const live = useLive(
+    () => Promise.all([read(from), toText === undefined ? read(to) : contentOfText(toText)]),
+    [namespace, key, from, to, toText],
+  );
   const [before = noContent, after = noContent] = live.data ?? [];
   const change = useChange(before, after);
-  if (live.data) return <Diff label={`${fullName({ namespace, key })} from version ${from} to ${to}`} of={change} />;
+  const target = toText === undefined ? to : 'its new value';
+  if (live.data)
+    return <Diff label={`${fullName({ namespace, key })} from version ${from} to ${target}`} of={change} />;
   if (live.error?.status === 404) return <p class="hint">No diff: one of the two versions is no longer retained.</p>;
   return live.error ? <ReadFailure what="the diff" of={live} /> : <Loading what="the diff" />;
 }

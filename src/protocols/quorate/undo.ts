@@ -158,7 +158,11 @@ async function attemptUndo(call: UndoCall, undo: Undo, makePlan: () => Promise<P
   const response = {
     header: headerOf(call.replica, revision ?? call.revision),
     applied: revision !== undefined,
-    steps: plan.steps.map((step) => ({ ...step, warnings: [...step.warnings] })),
+    steps: plan.steps.map((step) => ({
+      ...step,
+      warnings: [...step.warnings],
+      mergedText: undo.dryRun ? step.mergedText : undefined,
+    })),
     warnings: [...plan.warnings],
     revisions: plan.writes.length,
     token: tokenOf(plan),

@@ -3,8 +3,7 @@ import { wallNow } from '../../base/wall-clock.js';
 import { asError } from '../../core/machine/failure.js';
 import type { Access } from '../call/access.js';
 import { checkDeletions } from './in-use.js';
-import type { Merged } from './merge-and-check.js';
-import { prepare } from './prepare.js';
+import { type Prepared, prepare } from './prepare.js';
 import type { ChangeCommand } from './publish.js';
 import type { PublishRequest } from './publish-request.js';
 
@@ -12,8 +11,8 @@ import type { PublishRequest } from './publish-request.js';
 type CheckedCommand = ChangeCommand | (PublishRequest & { readonly kind: 'releaseBegin' });
 
 /** Throws the error that publishing the command would cause on this member's state, without writing anything. */
-export async function dryRun(call: Access, command: CheckedCommand, { skipsSchemas = false } = {}): Promise<Merged[]> {
-  const { merged = [], ...publication } = await prepare(call, command.changes, { dryRun: true, skipsSchemas });
+export async function dryRun(call: Access, command: CheckedCommand, { skipsSchemas = false } = {}): Promise<Prepared> {
+  const { merged, ...publication } = await prepare(call, command.changes, { dryRun: true, skipsSchemas });
   const prepared = { ...command, ...publication };
   const { machine, caller } = call;
   const wallMs = wallNow();
@@ -23,5 +22,5 @@ export async function dryRun(call: Access, command: CheckedCommand, { skipsSchem
       : machine.check(prepared, caller.principal, wallMs);
   if (rejection && !isProvisional(rejection.reason)) throw asError(rejection);
   await checkDeletions(call, prepared);
-  return merged;
+  return { ...publication, merged };
 }

@@ -4,6 +4,7 @@ import { type DocumentName, fullName } from '../../core/model/config-keys.js';
 import { need } from '../../core/model/grant.js';
 import type { Access } from '../call/access.js';
 import type { Group } from './groups.js';
+import type { Merges } from './merges.js';
 import { requiring, type Step, withOwner } from './plan.js';
 import type { RecentRollbacks } from './recent-rollbacks.js';
 import type { Abort, Target, Targets } from './targets.js';
@@ -20,6 +21,7 @@ export class DocumentSteps {
     rejected: ReadonlyMap<Group, string>,
     private readonly verb: 'write' | 'override',
     private readonly recent: RecentRollbacks,
+    private readonly merges: Merges,
   ) {
     this.dependents = accepted.flatMap(({ dependents }) => dependents);
     this.changed = new Set([...accepted.flatMap(({ documents }) => documents), ...this.dependents].map(fullName));
@@ -68,6 +70,7 @@ export class DocumentSteps {
       changedSince,
       recentRollback: this.recent.describe(target),
       warnings: differing ? [`${differing}, so the result can differ from version ${restores}`] : [],
+      ...this.merges.of(target),
     };
     if (action === 'none') return step;
     const owned = withOwner(this.call, { kind: 'document', name: fullName(target) }, step);
@@ -97,6 +100,7 @@ export class DocumentSteps {
       fromVersion,
       summary: 'follow its layers',
       warnings: [],
+      ...this.merges.of({ namespace, key }),
     };
   }
 

@@ -20,6 +20,7 @@ import { asRequested, type RequestedChange } from '../config/publish-request.js'
 import { DocumentSteps } from './document-steps.js';
 import { type Group, groupsOf, inBatches } from './groups.js';
 import { replacedAtMs } from './history.js';
+import { Merges } from './merges.js';
 import { needsOverride, type Plan, type Write } from './plan.js';
 import type { RecentRollbacks } from './recent-rollbacks.js';
 import type { Target, Targets } from './targets.js';
@@ -49,7 +50,8 @@ export async function planDocuments<Res>(
     targets.aborts.filter(({ release, key }) => mayWrite({ namespace: release.namespace, key })),
   );
   const rejected = override ? new Map<Group, string>() : await inSteps(call, lateDeletions(call.machine, groups));
-  const check: Check = (batch) => rejectionOf(call, batch, override, skipsSchemas);
+  const merges = new Merges(call);
+  const check: Check = (batch) => rejectionOf(call, batch, override, skipsSchemas, merges);
   const candidates = groups.filter((group) => !rejected.has(group));
   const batches: Group[][] = [];
   for (const batch of inBatches(call.machine, candidates)) batches.push(...(await accepted(check, batch, rejected)));
@@ -57,7 +59,7 @@ export async function planDocuments<Res>(
     (batch: Group[]): Write =>
     async (label, requestId) =>
       (await publish(call, commandOf(call.machine, batch, label, override), requestId)).revision;
-  const described = new DocumentSteps(call, batches.flat(), rejected, verb, recent);
+  const described = new DocumentSteps(call, batches.flat(), rejected, verb, recent, merges);
   const steps = described.of(targets);
   return {
     steps,
@@ -110,11 +112,13 @@ async function rejectionOf<Res>(
   batch: readonly Group[],
   override: string,
   skipsSchemas: boolean,
+  merges: Merges,
 ): Promise<string | undefined> {
   await nextTurn();
   if (call.over) throw new QuorateError('DEADLINE_EXCEEDED', 'the request ended while the undo was being planned');
   try {
-    await dryRun(call, commandOf(call.machine, batch, noLabel, override), { skipsSchemas });
+    const { changes } = await dryRun(call, commandOf(call.machine, batch, noLabel, override), { skipsSchemas });
+    merges.add(changes);
     return undefined;
   } catch (error) {
     const isRejection =

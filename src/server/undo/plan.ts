@@ -23,6 +23,8 @@ export interface Step extends UndoStep {
   readonly missing?: RequiredPermission | undefined;
   /** The revision of the record that the step replaces. */
   readonly replaces?: number | undefined;
+  /** The hash of the new value, if the step is `remerged`. */
+  readonly mergedSha256?: string | undefined;
 }
 
 /** Entries that changed the same thing, oldest first. */
@@ -89,6 +91,7 @@ export function tokenOf({ steps }: Plan): string {
     step.toVersion,
     step.replaces,
     step.blocked !== undefined,
+    ...(step.mergedSha256 ? [step.mergedSha256] : []),
   ]);
   return hash('sha256', JSON.stringify(identity)).slice(0, 32);
 }

@@ -40,6 +40,8 @@ export const UndoStep = z
     recentRollback: text.describe('Set if it was rolled back or undone within the last hour. It says by whom.'),
     fromText: text.describe("A schema's current text."),
     toText: text.describe('The text that the schema returns to.'),
+    remerged: flag.describe("The document's new value is a new merge of its layers, and not the value of `toVersion`."),
+    mergedText: text.describe('That value. Set only in a dry run, until the values of the plan total 1 MiB.'),
   })
   .meta({ id: 'UndoStep' });
 export type UndoStep = z.infer<typeof UndoStep>;

@@ -27,6 +27,10 @@ export interface UndoStep {
   /** For a schema: its current text and the one that it returns to. Each is absent if there is none. */
   readonly fromText?: string | undefined;
   readonly toText?: string | undefined;
+  /** True if the document's new value is a new merge of its layers, and not the value of `toVersion`. */
+  readonly remerged?: boolean | undefined;
+  /** That value. Set only in a dry run, until the values of the plan total 1 MiB. */
+  readonly mergedText?: string | undefined;
 }
 
 /** An entry of the timeline that an undo leaves in effect. */
@@ -95,5 +99,7 @@ function plainStep(step: UndoResponse['steps'][number]): UndoStep {
     recentRollback: step.recentRollback || undefined,
     fromText: step.fromText || undefined,
     toText: step.toText || undefined,
+    remerged: step.remerged || undefined,
+    mergedText: step.mergedText,
   };
 }

@@ -130,6 +130,51 @@ it('changes nothing if a step is blocked, unless the undo may be partial', async
   expect(await valuesOf(config, 'prod')).toMatchObject({ fine: '1', zulu: '1', pruned: '2', 'schema.json': '2' });
 });
 
+it('previews the merge that it publishes, and rejects the plan once that merge would differ', async () => {
+  const { config, userWith } = await startMember();
+  const layers = ['prod/base.json'];
+  await config.put('prod/base.json', { host: 'old' });
+  for (const name of ['prod/app.json', 'other/app.json']) await config.put(name, { pool: 1 }, { layers });
+  await config.put('prod/app.json', { pool: 2 }, { part: 'whole' });
+  await config.put('prod/base.json', { host: 'new' });
+  const app = { ...prod, key: 'app.json', to: 1 };
+  const outdated = await config.undo(app, { dryRun: true });
+  await config.put('prod/base.json', { host: 'newer' });
+  expect(await outcomeText(config.undo(app, { ifPlan: outdated.token }))).toMatch(/^UNDO_CONFLICT/);
+
+  const base = { ...prod, key: 'base.json', to: 1 };
+  const limited = await userWith('config write prod').config.undo(base, { dryRun: true });
+  expect(limited.steps.map(({ mergedText }) => mergedText)).toEqual([undefined]);
+  for (const [selection, count] of [
+    [app, 1],
+    [base, 2],
+  ] as const) {
+    const { steps, token } = await config.undo(selection, { dryRun: true });
+    await config.undo(selection, { ifPlan: token });
+    const merges = steps.filter(({ remerged }) => remerged);
+    expect(merges).toHaveLength(count);
+    for (const { namespace, name, mergedText } of merges)
+      expect(mergedText).toBe((await config.get(`${namespace}/${name}`))?.text());
+  }
+});
+
+it('marks the merges that do not fit into a preview', async () => {
+  const { config, moment } = await startMember();
+  const keys = ['a.json', 'b.json', 'c.json'];
+  for (const key of keys) {
+    await config.put(`prod/${key}`, { text: 'a'.repeat(400_000) });
+    await config.put(`other/${key}`, {}, { layers: [`prod/${key}`] });
+  }
+  const to = moment();
+  for (const key of keys) await config.put(`prod/${key}`, { text: 'b' });
+  const { steps } = await config.undo({ ...prod, to }, { dryRun: true });
+  expect(steps.filter(({ remerged }) => remerged).map(({ mergedText }) => mergedText !== undefined)).toEqual([
+    true,
+    true,
+    false,
+  ]);
+});
+
 it('splits an undo that exceeds the limits, and keeps a layer with its dependents', async () => {
   const { config, moment } = await startMember();
   const putAll = (value: string) =>

@@ -38,7 +38,7 @@ export function onCopy(request: CopyRequest, call: CopyCall): void {
     const isRetry = !request.dryRun && call.machine.hasCachedOutcome(requestId, call.caller.principal);
     const command = await (isRetry ? repeatedCommand : copyCommand)(call, request, rollout, direction);
     if (request.dryRun) {
-      const merged = await dryRun(call, command);
+      const { merged = [] } = await dryRun(call, command);
       return call.reply({ header: headerOf(call.replica, call.revision), merged });
     }
     const { revision, versions, changes, merged } = await publish(call, command, requestId);
