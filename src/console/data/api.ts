@@ -1,14 +1,22 @@
 /** A typed client for /api/v1. The types come from the same route table that the server uses. */
 
 import type { Reason } from '../../base/errors.js';
+import { changeHeader, formatChangeHeader } from '../../wire/change-header.js';
 import type { Failure } from '../../wire/http/common.js';
 import type { Input, Output, RouteName } from '../../wire/http/routes.js';
+import { Store } from './store.js';
 
 /**
  * The request timeout. It exceeds the time that a member waits for a quorum, so that the member's error arrives first.
  */
 const timeoutMs = 15_000;
 const unknownOutcomes: readonly string[] = ['NO_QUORUM', 'OUTCOME_UNKNOWN', 'MEMBER_STOPPING'] satisfies Reason[];
+
+/** While authentication is disabled, every write is recorded with the author `console`. */
+const writeHeaders = { 'content-type': 'application/json', [changeHeader]: formatChangeHeader({ author: 'console' }) };
+
+/** Counts the responses from members that are cut off. */
+export const staleReads = new Store(0);
 
 export class ApiError extends Error {
   /** For a multi-part write, describes the parts that succeeded before this error. */
@@ -56,6 +64,7 @@ export async function api<Name extends RouteName>(route: Name, input: Input<Name
       cache: 'no-store',
       signal: AbortSignal.timeout(timeoutMs + waitMs),
     });
+    if (response.headers.has('quorate-stale-ms')) staleReads.set(staleReads.value + 1);
     if (response.ok) return await response.json();
     throw await failureOf(response);
   } catch (error) {
@@ -75,10 +84,7 @@ function requestOf(route: RouteName, input: object): [string, RequestInit] {
     return value;
   });
   if (method === 'GET') return [fields.size > 0 ? `${path}?${new URLSearchParams([...fields])}` : path, {}];
-  return [
-    path,
-    { method, headers: { 'content-type': 'application/json' }, body: JSON.stringify(Object.fromEntries(fields)) },
-  ];
+  return [path, { method, headers: writeHeaders, body: JSON.stringify(Object.fromEntries(fields)) }];
 }
 
 /** Parses an error response. The HTTP listener rejects requests in plain text, and a proxy may use any format. */

@@ -1,4 +1,5 @@
 /** This tab's connection to the event stream, and its live or paused state. */
+import { catchUp, markOutdated } from './catch-up.js';
 import { Store, useStore } from './store.js';
 import { idleTimeoutMs, renewMs, type StreamEvent, type ToTab } from './stream-messages.js';
 import { StreamPort } from './stream-port.js';
@@ -86,6 +87,7 @@ function connect(): void {
 }
 
 function leave(): void {
+  if (port) markOutdated();
   clearTimeout(idleTimer);
   clearInterval(renewing);
   port?.close();
@@ -95,6 +97,7 @@ function leave(): void {
 function onMessage(message: ToTab): void {
   portResponded = true;
   if (message.name === 'broken') {
+    markOutdated();
     retryAt.set(message.retryAt);
     return;
   }
@@ -104,9 +107,13 @@ function onMessage(message: ToTab): void {
     resetIdleTimer();
   }
   for (const listener of [...listeners]) listener(message);
+  if (message.name === 'heartbeat' && !paused.value) void catchUp();
 }
 
 function resetIdleTimer(): void {
   clearTimeout(idleTimer);
-  idleTimer = setTimeout(() => lostSince.set(now.value), idleTimeoutMs);
+  idleTimer = setTimeout(() => {
+    markOutdated();
+    lostSince.set(now.value);
+  }, idleTimeoutMs);
 }

@@ -7,6 +7,7 @@ import type { Events } from '../../wire/http/events.js';
 import type { Output } from '../../wire/http/routes.js';
 import type { ServiceName, ServiceSummary } from '../../wire/http/services.js';
 import { api } from './api.js';
+import { onCatchUp } from './catch-up.js';
 import { evacuations, withEvacuation } from './conditions.js';
 import { Store } from './store.js';
 import type { StreamEvent } from './stream-messages.js';
@@ -78,6 +79,8 @@ export function followServices(mayRead: boolean): () => void {
     counts.state.subscribe(show),
     declines.state.subscribe(show),
     evacuations.subscribe(show),
+    // Before the read is registered, so that it finds the list cleared.
+    onCatchUp(async () => list.clear()),
     summaries.start((event) => list.onEvent(event)),
     counts.start((event) => event.name === 'subscribers' && event.data.services),
     declines.start((event) => isDue(event) || outdatesDegradations(event)),
@@ -131,11 +134,14 @@ class ServiceList {
     if (event.name === 'changes') this.note(event.data);
     // A `reset` event reloads the service list, unless the stream starts at the revision that was just read. A
     // permission change needs no reload here, because it creates a new list.
-    if (event.name === 'reset' && event.data.revision !== this.revision) {
-      this.resets++;
-      this.updates.clear();
-    }
+    if (event.name === 'reset' && event.data.revision !== this.revision) this.clear();
     return this.updates.size > 0;
+  }
+
+  /** Makes the next read a full one. */
+  clear(): void {
+    this.resets++;
+    this.updates.clear();
   }
 
   async read(): Promise<ServiceSummary[]> {

@@ -8,6 +8,8 @@ export class ThrottledTask {
   private due: 'soon' | 'now' | undefined;
   private running = false;
   private delayTimer: ReturnType<typeof setTimeout> | undefined;
+  /** The callers that wait for the next run. */
+  private readonly waiting: (() => void)[] = [];
   private readonly unsubscribe = paused.subscribe(() => this.next());
 
   /**
@@ -31,8 +33,17 @@ export class ThrottledTask {
     this.next();
   }
 
+  /** Like `now`, and resolves once that run has ended or the task is stopped. */
+  refresh(): Promise<void> {
+    return new Promise((resolve) => {
+      this.waiting.push(resolve);
+      this.now();
+    });
+  }
+
   stop(): void {
     this.due = undefined;
+    for (const resolve of this.waiting.splice(0)) resolve();
     this.unsubscribe();
   }
 
@@ -52,10 +63,12 @@ export class ThrottledTask {
   private async run(): Promise<void> {
     this.due = undefined;
     this.running = true;
+    const waiting = this.waiting.splice(0);
     try {
       await this.work();
     } finally {
       this.running = false;
+      for (const resolve of waiting) resolve();
       this.next();
     }
   }

@@ -1,5 +1,6 @@
 import { useLayoutEffect, useMemo, useRef } from 'preact/hooks';
 import { ApiError } from './api.js';
+import { onCatchUp } from './catch-up.js';
 import { onEvent, writes } from './live.js';
 import { Store, useStore } from './store.js';
 import type { StreamEvent } from './stream-messages.js';
@@ -13,11 +14,11 @@ export interface Live<T> {
 }
 
 /**
- * Reads data and refreshes it after an event for which `outdates` returns true, after a `reset`, and after a write by
- * this tab.
+ * Reads data and refreshes it after an event for which `outdates` returns true, after a `reset`, after a write by
+ * this tab, and once it may have missed changes (see catch-up.ts).
  *
- * Reads should pass `stale: true`, so that the console works without a quorum. This is consistent, because the events
- * come from the same member and a member applies a write before it responds. The banner warns if the member lags.
+ * Reads should pass `stale: true`, so that the console works without a quorum. This is consistent as long as the events
+ * come from the same member, which applies a write before it responds. The banner warns if the member lags.
  * @param inputs The dependencies. When one changes, the data is discarded and read again.
  */
 export function useLive<T>(
@@ -51,10 +52,12 @@ export class LiveRead<T> {
       if (outdates(event) || event.name === 'reset' || retries) this.paced.soon();
     });
     const endWrites = writes.subscribe(() => this.paced.now());
+    const endCatchUps = onCatchUp(() => this.paced.refresh());
     this.paced.now();
     return () => {
       endEvents();
       endWrites();
+      endCatchUps();
       this.paced.stop();
     };
   }

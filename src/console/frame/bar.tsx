@@ -1,3 +1,5 @@
+import { outdated } from '../data/catch-up.js';
+import { cluster, stalenessOf } from '../data/cluster.js';
 import { paused, useNotLive } from '../data/live.js';
 import { useStore } from '../data/store.js';
 import { ClusterLabel } from '../ui/cluster-label.js';
@@ -32,6 +34,8 @@ export function Bar() {
 
 function LiveSwitch() {
   const isHeld = useStore(paused);
+  const known = useStore(cluster);
+  const isOutdated = useStore(outdated);
   if (useNotLive())
     return (
       <span class="live off state">
@@ -39,18 +43,20 @@ function LiveSwitch() {
         <span>Disconnected</span>
       </span>
     );
-  const label = isHeld ? 'Paused. Click to resume live updates' : 'Live. Click to pause updates';
+  const problem = (known && stalenessOf(known)) ?? (isOutdated ? 'Updating…' : undefined);
+  const state = isHeld ? 'Paused' : (problem ?? 'Live');
+  const label = `${state}. Click to ${isHeld ? 'resume live' : 'pause'} updates`;
   return (
     <button
-      class="button bare live"
+      class={`button bare live ${problem ? 'off' : ''}`}
       type="button"
       aria-pressed={isHeld}
       aria-label={label}
       title={label}
       onClick={() => paused.set(!isHeld)}
     >
-      <Icon name={isHeld ? 'out' : 'ok'} />
-      <span>{isHeld ? 'Paused' : 'Live'}</span>
+      <Icon name={isHeld ? 'out' : problem ? 'warn' : 'ok'} />
+      <span>{state}</span>
     </button>
   );
 }

@@ -13,10 +13,12 @@ import { hrefWith, useArea } from './router.js';
 
 /** A banner below the top bar, shown whenever the displayed data may be stale. */
 export function StaleBanner() {
-  const { member } = useSession();
+  const session = useSession();
   const since = useStore(lostSince);
   const known = useStore(cluster);
   const area = useArea();
+  // Behind a balancer, the session may have come from another member.
+  const member = known?.servedBy ?? session.member;
   const own = known?.members.find(({ name }) => name === member);
   if (since !== undefined)
     return (

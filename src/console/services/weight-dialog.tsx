@@ -50,7 +50,6 @@ export function WeightDialog({ name, instance: { id, version, weight, weightOver
           ...name,
           id,
           weight: wanted,
-          author: 'console',
           requestId,
         });
   return (

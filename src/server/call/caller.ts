@@ -426,9 +426,18 @@ export class Caller {
     this.group ??= groupFor(this.holder?.user.name);
   }
 
+  /** The name that an anonymous caller states in the header of its change. */
+  get statedAuthor(): string | undefined {
+    return contextOfHeader(this.statedChange, this.userName).author;
+  }
+
+  private get statedChange(): string {
+    return this.headers?.get(changeHeader)[0]?.toString() ?? '';
+  }
+
   private withContext(command: SingleCommand): SingleCommand {
     const { group } = this;
-    const header = this.headers?.get(changeHeader)[0]?.toString() ?? '';
+    const header = this.statedChange;
     if (!header && !group) return command;
     return inContext(command, { group, ...contextOfHeader(header, this.holder?.user.name) });
   }

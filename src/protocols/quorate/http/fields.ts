@@ -29,7 +29,7 @@ export function freshnessOf({ stale }: { readonly stale?: boolean }): Revision |
  * a status change without an author would not count as an operator's override.
  */
 export function authorOf({ author }: { readonly author?: string }, call: Access): string {
-  return call.caller.userName ?? (author || call.caller.origin.address);
+  return call.caller.userName ?? (author || call.caller.statedAuthor || call.caller.origin.address);
 }
 
 export function written({ header }: { readonly header: ResponseHeader | null }): { revision: number } {

@@ -49,7 +49,7 @@ export class JsonTransport extends HttpTransport implements SingleCall {
   constructor(
     private readonly request: IncomingMessage,
     override readonly response: ServerResponse,
-    readonly calls: Pick<Calls, 'replica' | 'budgets'>,
+    readonly calls: Pick<Calls, 'replica' | 'budgets' | 'freshness'>,
   ) {
     super(request, response);
     this.cookie = new SessionCookie(request, response, () => calls.replica.machine.auth.signingKey);
@@ -84,8 +84,10 @@ export class JsonTransport extends HttpTransport implements SingleCall {
     // Use Bearer: a Basic challenge would make the browser show its own login dialog over the console.
     if (status === 401) response.setHeader('www-authenticate', 'Bearer realm="quorate"');
     chargeResponse(this.calls.budgets.responses, response, body.length);
+    const { staleMs } = this.calls.freshness;
     response.writeHead(status, {
       ...privateHeaders,
+      ...(staleMs > 0 && { 'quorate-stale-ms': String(staleMs) }),
       ...(failure?.metadata?.['retry-after'] && { 'retry-after': String(failure.metadata['retry-after']) }),
       'content-type': 'application/json',
       'content-length': Buffer.byteLength(body),
