@@ -183,6 +183,20 @@ describeInBrowser('configuration management in the console', (visit) => {
     expect(await stored('prod/banner')).toBe('hello');
   });
 
+  it('does not call a proposal published whose release was aborted', async () => {
+    await config.put('tried/flag', 'off');
+    const rollout = { manual: true, steps: [{ count: 1 }] };
+    const { id } = await config.proposals.propose([{ name: 'tried/flag', put: 'on' }], { at: '+1s', rollout });
+    const page = await open(`/proposals/${id}`);
+    await follow(page, /^release \d+/);
+    await confirm(page, 'Abort');
+    await sees(page, 'was aborted');
+    await page.goBack();
+    await sees(page.locator('h1'), `Proposal ${id} was aborted during its release`);
+    await page.goto('/config/tried?view=proposals');
+    await sees(page.locator('tbody'), 'was aborted during its release');
+  });
+
   it('stops an edit of a temporary value until it is kept or withdrawn', async () => {
     for (const key of ['kept', 'withdrawn']) {
       await config.put(`prod/${key}`, 'info');

@@ -10,16 +10,19 @@ import { Fact } from '../ui/layout.js';
 import { ReadFailure } from '../ui/notice.js';
 import { consumersOf, useSubscribers } from './subscribers.js';
 
+type InstanceDrain = Drain & { readonly id: string };
+
 /**
  * Returns the drain progress of the first instance that is not safe to stop yet. Skips deregistered instances, and
  * returns `null` if all are gone.
  */
-export function useDrain(name: ServiceName, ids: readonly string[]): Live<Drain | null> {
+export function useDrain(name: ServiceName, ids: readonly string[]): Live<InstanceDrain | null> {
   const read = async () => {
-    let drain: Drain | null = null;
+    let drain: InstanceDrain | null = null;
     for (const id of ids) {
       try {
-        drain = await api('GET /services/{namespace}/{service}/instances/{id}/drain', { ...name, id, stale: true });
+        const request = { ...name, id, stale: true };
+        drain = { ...(await api('GET /services/{namespace}/{service}/instances/{id}/drain', request)), id };
         if (!drain.done) break;
       } catch (thrown) {
         if (ApiError.of(thrown).reason !== 'INSTANCE_NOT_FOUND') throw thrown;
@@ -27,10 +30,10 @@ export function useDrain(name: ServiceName, ids: readonly string[]): Live<Drain 
     }
     return drain;
   };
-  const live: Live<Drain | null> = useLive(
+  const live: Live<InstanceDrain | null> = useLive(
     read,
     [nameOf(name), ids.join()],
-    (event) => changesService(event, name) || live.data?.done === false,
+    (event) => changesService(event, name) || (live.data?.done === false && !live.data.ended),
   );
   return live;
 }
@@ -48,8 +51,10 @@ export function drainText(drain: Drain, subscribers: Subscribers | undefined): s
 }
 
 /** Completes a heading such as "web-1 is …" for a drain that is done. */
-export function drainedText({ unconfirmed }: Drain, it = 'it'): string {
-  return unconfirmed.length > 0 ? 'drained, but some consumers cannot confirm it' : `drained: you can stop ${it} now`;
+export function drainedText({ unconfirmed }: Drain, subscribers: Subscribers | undefined, it = 'it'): string {
+  if (unconfirmed.length > 0 || consumersOf(subscribers).anonymous > 0)
+    return 'drained, but some consumers cannot confirm it';
+  return subscribers ? `drained: you can stop ${it} now` : 'drained';
 }
 
 /** The total includes the anonymous consumers, so that it matches the number that were notified. */
@@ -85,24 +90,34 @@ export function DrainProgress({
   const subscribers = useSubscribers(name);
   const { data: drain } = live;
   const [who, is, it] = ids.length === 1 ? [ids[0], 'is', 'it'] : [list(ids, 3), 'are', 'them'];
+  const ended = drain?.ended ? drain.id : undefined;
   const over = drain === null || drain?.done;
-  const title = over ? `${who} ${is} ${drain ? drainedText(drain, it) : 'no longer registered'}` : `Draining ${who}`;
+  const outcome = drain ? drainedText(drain, subscribers.data, it) : 'no longer registered';
+  const title = ended ? `The drain of ${ended} has ended` : over ? `${who} ${is} ${outcome}` : `Draining ${who}`;
   const actions = (
     <>
-      <Button writes onClick={onUndo}>
-        Undo drain
-      </Button>
+      {(!ended || ids.length > 1) && (
+        <Button writes onClick={onUndo}>
+          Undo drain
+        </Button>
+      )}
       <Button kind="main" autofocus onClick={onClose}>
-        {over ? 'Close' : 'Continue in background'}
+        {over || ended ? 'Close' : 'Continue in background'}
       </Button>
     </>
   );
   return (
     <Dialog title={title} actions={actions} onClose={onClose}>
       <p role="status">
-        {drain && drainText(drain, subscribers.data)} {!over && `Do not stop ${it} yet.`}
+        {ended ? (
+          `${ended} was put back in service, and receives requests again. Do not stop it.`
+        ) : (
+          <>
+            {drain && drainText(drain, subscribers.data)} {!over && `Do not stop ${it} yet.`}
+          </>
+        )}
       </p>
-      {drain && drain.missing.length > 0 && (
+      {drain && !ended && drain.missing.length > 0 && (
         <dl class="facts">
           {drain.missing.map((subscriber) => (
             <Fact key={subscriber} name={subscriber}>

@@ -59,7 +59,7 @@ export function InstanceView({ name, id }: { name: ServiceName; id: string }) {
 
   const gone = live.error?.reason === 'INSTANCE_NOT_FOUND';
   const heading = data
-    ? headingOf(data.instance, drain)
+    ? headingOf(data.instance, drain, subscribers)
     : gone
       ? `${id} receives no traffic: it is not registered`
       : id;
@@ -125,11 +125,15 @@ function useInstance(name: ServiceName, id: string): Live<Details> {
   return live;
 }
 
-function headingOf({ id, state, called, excludedBy }: Instance, drain: Drain | null | undefined): string {
+function headingOf(
+  { id, state, called, excludedBy }: Instance,
+  drain: Drain | null | undefined,
+  subscribers: Subscribers | undefined,
+): string {
   if (excludedBy) return `${id} receives no traffic: ${exclusionTexts[excludedBy]}`;
   if (state === 'usable') return `${id} is receiving traffic`;
   if (state === 'draining')
-    return drain?.done ? `${id} is ${drainedText(drain)}` : `${id} is draining: do not stop it yet`;
+    return drain?.done ? `${id} is ${drainedText(drain, subscribers)}` : `${id} is draining: do not stop it yet`;
   return called
     ? `${id} is ${stateStyles[state].word}, and ${fallbackText(state)}`
     : `${id} receives no traffic: ${stateStyles[state].why}`;

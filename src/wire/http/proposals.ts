@@ -1,7 +1,7 @@
 import * as z from 'zod';
 import { commit, count, time } from './common.js';
 import { Document, DocumentChange } from './documents.js';
-import { forceParams, Rollout } from './releases.js';
+import { forceParams, Release, Rollout } from './releases.js';
 
 const users = z.array(z.string()).readonly();
 const instant = z.string().min(1).optional();
@@ -66,6 +66,7 @@ export const Proposal = z
     revision: count
       .optional()
       .describe('The revision that published the proposal. With a rollout, this is the ID of the release.'),
+    releaseState: Release.shape.state.optional().describe('The state of that release, while it is retained.'),
   })
   .meta({ id: 'Proposal' });
 export type Proposal = z.infer<typeof Proposal>;

@@ -219,6 +219,7 @@ export const Drain = z
     done: z
       .boolean()
       .describe('The instance is not UP, all subscribers have acknowledged that, and `remainingMs` is 0.'),
+    ended: z.boolean().optional().describe('True if the instance is UP again, so that it is not being drained.'),
     subscribers: count,
     acknowledged: count,
     missing: z.array(z.string()).describe('Up to 100 subscribers that have not acknowledged.'),

@@ -1,7 +1,7 @@
 /** Converts a proposal to the plain object that the client and the HTTP API use. */
 import { present } from '../../base/assert.js';
 import type { Document, Proposal as ProposalMessage } from './gen/quorate.js';
-import { plainRollout, type Rollout } from './plain-release.js';
+import { plainRollout, type Rollout, releaseStates } from './plain-release.js';
 
 /** The names of the protobuf enum's proposal states, in order, starting at value 1. */
 const proposalStates = ['WAITING', 'OUTDATED', 'TEMPORARY', 'PUBLISHED', 'EXPIRED', 'WITHDRAWN'] as const;
@@ -52,6 +52,8 @@ export interface PlainProposal<Content> {
   readonly rollout?: Rollout | undefined;
   /** The revision that published the proposal. With a rollout, this is the ID of the release. */
   readonly revision?: number | undefined;
+  /** The state of that release, while it is retained. */
+  readonly releaseState?: 'RUNNING' | 'WAITING' | 'FOR_ALL' | 'TAKEN_BACK' | undefined;
 }
 
 export function plainProposal<Content>(
@@ -89,5 +91,6 @@ export function plainProposal<Content>(
     override: proposal.override || undefined,
     rollout: proposal.rollout ? plainRollout(proposal.rollout) : undefined,
     revision: proposal.revision || undefined,
+    releaseState: releaseStates[proposal.releaseState - 1],
   };
 }

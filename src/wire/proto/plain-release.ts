@@ -14,7 +14,7 @@ import type {
 export const moveNumbers = Move;
 
 /** The names of the protobuf enum's values, in order, starting at 1. */
-const releaseStates = ['RUNNING', 'WAITING', 'FOR_ALL', 'TAKEN_BACK'] as const;
+export const releaseStates = ['RUNNING', 'WAITING', 'FOR_ALL', 'TAKEN_BACK'] as const;
 export const releaseMoves = ['NEXT', 'FINISH', 'BACK', 'HOLD', 'RESUME'] as const;
 const verdicts = ['GOOD', 'BAD', 'UNSURE'] as const;
 

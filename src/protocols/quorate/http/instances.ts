@@ -181,7 +181,7 @@ function drainOf(machine: StateMachine, name: InstanceName & { lease?: string },
   const stored = storedOf(machine, name);
   // Another worker keeps a shared instance in service.
   if (name.lease !== undefined && stored?.lease !== name.lease) return progress;
-  return { ...progress, done: progress.done && (!stored || readRow(stored).status !== 'UP') };
+  return stored && readRow(stored).status === 'UP' ? { ...progress, done: false, ended: true } : progress;
 }
 
 function storedOf(machine: StateMachine, { namespace, service, id }: InstanceName): KeyVersion | undefined {

@@ -6,6 +6,7 @@ import { isHeld, isUnpublished, type Proposal, proposerOf } from '../../../../co
 import type { Access } from '../../../../server/call/access.js';
 import { rolloutMessage } from '../../../../validation/rollout.js';
 import { ProposalState } from '../../../../wire/proto/gen/quorate/v1/ProposalState.js';
+import { _quorate_v1_Release_State as State } from '../../../../wire/proto/gen/quorate/v1/Release.js';
 import type { ProposalIn, ProposedChangeIn } from '../../../../wire/proto/gen/quorate.js';
 import { documentOf } from '../document.js';
 
@@ -20,6 +21,8 @@ export function proposalMessage(call: Access, proposal: Proposal, detail: Detail
   const overtaken = state === 'WAITING' || state === 'TEMPORARY' ? machine.proposals.findConflict(proposal) : undefined;
   const isPending = isUnpublished(proposal);
   const approvers = isPending ? approversOf(machine, withoutLapsedApprovals(machine, proposal)) : proposal.approvers;
+  const release =
+    terms.plan && proposal.publishedAt ? machine.releases.get(namespace, proposal.publishedAt) : undefined;
   return {
     id,
     namespace,
@@ -37,6 +40,7 @@ export function proposalMessage(call: Access, proposal: Proposal, detail: Detail
     override: terms.override,
     rollout: terms.plan && rolloutMessage(terms.plan),
     revision: proposal.publishedAt,
+    releaseState: release && State[release.state],
     commit: proposal.commit,
     rejectedBy: proposal.rejectedBy,
     token: proposal.madeBy?.[0]?.token,
