@@ -77,6 +77,7 @@ export interface ApiOptions {
   readonly address: string;
   /** Other host names of the member. */
   readonly hosts: readonly string[];
+  readonly dataDirectory?: string;
   readonly replica: Replica;
   readonly instances: ServiceIndex;
   readonly connections: Connections;

@@ -283,6 +283,7 @@ function apiSettings(context: MemberContext) {
             tls: tls?.xdsPort,
           },
     hosts: settings.http.url ? [...settings.http.hosts, new URL(settings.http.url).hostname] : settings.http.hosts,
+    dataDirectory: self.dataDirectory,
     consoleUrl: settings.http.url ?? `${tls?.clientPort ? 'https' : 'http'}://${self.clientAddress}`,
     tls: tls?.clientPort,
     version: packageVersion(),

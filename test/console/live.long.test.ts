@@ -1,5 +1,9 @@
-import { afterAll, beforeAll, expect, it } from 'vitest';
+import { EventEmitter, once } from 'node:events';
+import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
+import { Network } from '../chaos/network.js';
+import { Relay } from '../clients/ways/relay.js';
 import { TestCluster } from '../support/cluster.js';
+import { freePorts } from '../support/ports.js';
 import { plainHost } from './browser.js';
 import { describeInBrowser, expectAccessible, press, sees } from './in-browser.js';
 
@@ -45,8 +49,14 @@ describeInBrowser('the console stays up to date', (visit) => {
     await sees(page, 'seen');
     await Promise.all([page.waitForEvent('requestfailed'), hide(true)]);
     await register('missed');
+    const gate = new EventEmitter();
+    const isOpen = once(gate, 'open');
+    await page.route(/api\/v1\/services\?/, (route) => isOpen.then(() => route.continue()));
     await Promise.all([page.waitForRequest(/events\?after=\d+/), hide(false)]);
-    await sees(page, 'missed');
+    await sees(page.getByRole('banner'), 'Updating');
+    gate.emit('open');
+    await sees(page, /^Live$/);
+    expect(await page.innerText('main')).toContain('missed');
   });
 
   it('through the loss of the leader and the quorum, and the recovery', async () => {
@@ -84,6 +94,8 @@ describeInBrowser('the console stays up to date', (visit) => {
     await page.reload();
     await sees(page.locator('h1'), 'No quorum: writes fail and reads may be stale');
     await sees(page, /one of n\d and n\d must come back/);
+    await sees(page.getByRole('banner'), 'No quorum');
+    await sees(page, `data rescue ${cluster.dataDirectory(survivor)} `);
     await expectAccessible(page);
     await page.keyboard.type('gs');
     await sees(page.getByRole('alert'), 'No quorum: writes fail');
@@ -107,5 +119,56 @@ describeInBrowser('the console stays up to date', (visit) => {
     await press(page, `Transfer to ${successor}`);
     await sees(page.getByRole('row', { name: successor }), 'leader');
     expect(await cluster.leader()).toBe(successor);
+  });
+
+  it('behind a balancer, when a member is cut off while the others keep a quorum', async () => {
+    const network = new Network();
+    const site = await TestCluster.prepare({ timers: 'default', detours: network.detours });
+    const [port = 0] = await freePorts(1);
+    let target = 'n3';
+    const balancer = new Relay('127.0.0.1', port, () => site.member(target).client);
+    onTestFinished(async () => {
+      balancer.close();
+      await site.stop();
+      network.close();
+    });
+    for (const member of site.members) await network.add(member, site.directory);
+    for (const { name } of site.members) site.boot(name);
+    const leader = await site.leader();
+    const [cutOff = '', follower = ''] = site.others(leader);
+    const { config } = site.pinned(leader);
+    await config.put('prod/motto', 'before the cut');
+    target = cutOff;
+    await balancer.setListening(true);
+    const page = await (await visit([`127.0.0.1:${port}`])).open('/config/prod/motto');
+    const bar = page.getByRole('banner');
+    await sees(page, 'before the cut');
+    await sees(bar, /^Live$/);
+
+    for (const other of [leader, follower]) {
+      network.block(cutOff, other);
+      network.block(other, cutOff);
+    }
+    await config.put('prod/motto', 'after the cut');
+    await sees(page.getByRole('alert'), `${cutOff} cannot reach a leader`);
+    await sees(bar, 'No quorum');
+    await expectAccessible(page);
+    await sees(page, 'before the cut');
+
+    // A balancer sends new connections to a ready member, but closes no old ones.
+    target = follower;
+    await sees(page, 'after the cut');
+    await sees(bar, /^Live$/);
+
+    // One that balances single requests can send the reads to another member than the event stream.
+    await page.route(/api\/v1\/history\//, async (route) => {
+      const url = route.request().url().replace(`127.0.0.1:${port}`, site.member(cutOff).client);
+      await route.fulfill({ response: await route.fetch({ url }) });
+    });
+    await config.put('prod/motto', 'the latest');
+    await sees(bar, 'Updating');
+    await page.unrouteAll({ behavior: 'wait' });
+    await sees(page, 'the latest');
+    await sees(bar, /^Live$/);
   });
 });

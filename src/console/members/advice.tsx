@@ -2,6 +2,7 @@
 import { useState } from 'preact/hooks';
 import type { Cluster, Member } from '../../wire/http/cluster.js';
 import { traffic } from '../data/cluster.js';
+import { useSession } from '../data/session.js';
 import { useStore } from '../data/store.js';
 import { Command, quorate } from '../ui/command.js';
 import { Section, Step } from '../ui/layout.js';
@@ -167,6 +168,8 @@ function Replace({ member, cluster, when }: Props & { when: string }) {
 }
 
 export function LastResort({ cluster: { servedBy } }: { cluster: Cluster }) {
+  const { member, dataDirectory } = useSession();
+  const directory = (member === servedBy && dataDirectory) || 'DATA_DIRECTORY';
   return (
     <Section title="If the other members are permanently lost" class="advice">
       <p class="quiet">
@@ -174,7 +177,7 @@ export function LastResort({ cluster: { servedBy } }: { cluster: Cluster }) {
         {servedBy}, save its data, and restore a new cluster from it as described in
         docs/operations/backup-and-repair.md. Writes that only the other members had are lost.
       </p>
-      <Command words={['quorate', 'data', 'rescue', `data/${servedBy}`, 'rescued.snapshot']} />
+      <Command words={['quorate', 'data', 'rescue', directory, 'rescued.snapshot']} />
     </Section>
   );
 }

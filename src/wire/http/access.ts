@@ -16,6 +16,7 @@ export const Session = z
       .string()
       .optional()
       .describe("The CLI's script, if the member runs from a source checkout. Only administrators see it."),
+    dataDirectory: z.string().optional().describe("This member's data directory. Only administrators see it."),
     may: z.object({
       status: z
         .boolean()

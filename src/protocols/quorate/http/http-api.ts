@@ -9,7 +9,6 @@ import type { ClusterSurvey } from '../../../server/peer-query/cluster-survey.js
 import type { CheckRunner } from '../../../server/registry/check-change.js';
 import type { ServiceIndex } from '../../../server/registry/service-index.js';
 import { openApi } from '../../../wire/http/openapi.js';
-import type { SsoOptions } from '../sso.js';
 import type { WebhookTester } from '../webhooks.js';
 import { auditRoutes } from './audit.js';
 import { changeLogRoutes } from './change-log.js';
@@ -35,15 +34,14 @@ import { bindRoutes, json } from './router.js';
 import { searchRoutes } from './search.js';
 import { secretRoutes } from './secrets.js';
 import { serviceRoutes } from './services.js';
-import { sessionRoutes } from './session.js';
+import { type SessionOptions, sessionRoutes } from './session.js';
 import { subscriberRoutes } from './subscribers.js';
 import { tokenRoutes } from './tokens.js';
 import { undoRoutes } from './undo.js';
 import { userRoutes } from './users.js';
 import { webhookRoutes } from './webhooks.js';
 
-export interface HttpApiOptions extends SsoOptions {
-  readonly clusterName: string;
+export interface HttpApiOptions extends SessionOptions {
   readonly survey: ClusterSurvey;
   readonly conditions: Conditions;
   readonly instances: ServiceIndex;
@@ -53,7 +51,7 @@ export interface HttpApiOptions extends SsoOptions {
 }
 
 export function serveHttpApi(side: HttpServer, calls: Calls, options: HttpApiOptions): void {
-  const { clusterName, instances: index, checks, issuers, webhooks, survey } = options;
+  const { instances: index, checks, issuers, webhooks, survey } = options;
   let description: ReturnType<typeof openApi> | undefined;
   bindRoutes(side, calls, {
     'GET /config/{namespace}/{key...}': { plain: (call) => onDocument(call, side.originCheck) },
@@ -76,7 +74,7 @@ export function serveHttpApi(side: HttpServer, calls: Calls, options: HttpApiOpt
     ...compareRoutes,
     ...subscriberRoutes(calls, index),
     ...keyRoutes(calls),
-    ...sessionRoutes(clusterName, options),
+    ...sessionRoutes(options),
     ...userRoutes,
     ...tokenRoutes,
     ...secretRoutes,

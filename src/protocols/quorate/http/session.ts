@@ -13,11 +13,16 @@ import { json, native, type RouteHandlers } from './router.js';
 
 const cliPath = checkoutCliPath();
 
-export function sessionRoutes(cluster: string, sso: SsoOptions) {
+export interface SessionOptions extends SsoOptions {
+  readonly clusterName: string;
+  readonly dataDirectory?: string;
+}
+
+export function sessionRoutes(options: SessionOptions) {
   return {
     'GET /session': json((_input, call) => {
       call.require();
-      whenIdentified(call, () => call.reply(sessionOf(call, cluster, sso)));
+      whenIdentified(call, () => call.reply(sessionOf(call, options)));
     }),
     'POST /session': native(
       authService.login,
@@ -30,13 +35,13 @@ export function sessionRoutes(cluster: string, sso: SsoOptions) {
     ),
     'POST /session/sso': native(
       authService.startSso,
-      (request, call) => onStartSso(request, call, sso),
+      (request, call) => onStartSso(request, call, options),
       (input) => input,
       ({ url, flow }) => ({ url, flow }),
     ),
     'POST /session/sso/finish': native(
       authService.finishSso,
-      (request, call) => onFinishSso(request, call, sso),
+      (request, call) => onFinishSso(request, call, options),
       (input) => input,
       ({ session, expiresAtMs }, { cookie }) => {
         if (session === '') throw invalidField('flow', 'must come from POST /session/sso');
@@ -54,8 +59,7 @@ export function sessionRoutes(cluster: string, sso: SsoOptions) {
 
 function sessionOf(
   { machine: { auth }, caller, permissions, replica }: Access,
-  cluster: string,
-  { singleSignOn }: SsoOptions,
+  { clusterName: cluster, dataDirectory, singleSignOn }: SessionOptions,
 ): Session {
   const { user, token } = auth.holderOf(caller.principal) ?? {};
   const roles = [...(user?.roles ?? [])];
@@ -91,5 +95,6 @@ function sessionOf(
     may,
     ...sso,
     cliPath: may.admin ? cliPath : undefined,
+    dataDirectory: may.admin ? dataDirectory : undefined,
   };
 }
