@@ -11,7 +11,7 @@ import { Loading } from '../ui/loading.js';
 import { ReadFailure } from '../ui/notice.js';
 import { Bar } from './bar.js';
 import { KeyboardHelp, overlay } from './keyboard.js';
-import { FreezeDialog, NewDocument, RollbackDialog } from './lazy-views.js';
+import { FreezeDialog, NewDocument, PasswordChanged, PasswordDialog, RollbackDialog } from './lazy-views.js';
 import { Navigation } from './navigation.js';
 import { useArea, useLocation } from './router.js';
 import { StaleBanner } from './stale-banner.js';
@@ -80,5 +80,8 @@ function Overlay() {
   if (open === 'new-document') return <NewDocument onClose={close} />;
   if (open === 'rollback') return <RollbackDialog initial={{ name: '' }} onClose={close} />;
   if (open === 'freeze') return <FreezeDialog suggested="" onClose={close} />;
+  // The new login can remount the frame, so the outcome is no state of the dialog.
+  if (open === 'password') return <PasswordDialog onDone={() => overlay.set('password-changed')} onClose={close} />;
+  if (open === 'password-changed') return <PasswordChanged onClose={close} />;
   return open === 'keyboard' ? <KeyboardHelp onClose={close} /> : null;
 }

@@ -10,7 +10,9 @@ import { navigate } from './router.js';
 const chordMs = 1500;
 
 /** The global dialog that is open, if any. */
-export const overlay = new Store<'search' | 'keyboard' | 'new-document' | 'rollback' | 'freeze' | undefined>(undefined);
+export const overlay = new Store<
+  'search' | 'keyboard' | 'new-document' | 'rollback' | 'freeze' | 'password' | 'password-changed' | undefined
+>(undefined);
 const singleKeys = new Store(preference.get('single-keys') !== 'off');
 let chordEndsAt = 0;
 

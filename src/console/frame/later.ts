@@ -4,6 +4,7 @@
  */
 
 export { Access } from '../access/access.js';
+export { PasswordChanged, PasswordDialog } from '../access/own-password.js';
 export { ChangeView } from '../changes/change.js';
 export { FreezeDialog } from '../changes/freeze-button.js';
 export { RollbackDialog } from '../changes/rollback-dialog.js';

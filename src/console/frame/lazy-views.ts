@@ -18,3 +18,5 @@ export const ChangeView = lazy(async () => (await later()).ChangeView);
 export const NewDocument = lazy(async () => (await later()).NewDocument);
 export const RollbackDialog = lazy(async () => (await later()).RollbackDialog);
 export const FreezeDialog = lazy(async () => (await later()).FreezeDialog);
+export const PasswordDialog = lazy(async () => (await later()).PasswordDialog);
+export const PasswordChanged = lazy(async () => (await later()).PasswordChanged);

@@ -12,7 +12,7 @@ import { preference } from './preference.js';
 const themes = ['system', 'light', 'dark'];
 
 export function Menu() {
-  const { user, usersOn, roles, member } = useSession();
+  const { user, usersOn, roles, member, issuer } = useSession();
   const menu = useRef<HTMLDetailsElement>(null);
   const logout = useWrite();
   const close = () => {
@@ -31,9 +31,9 @@ export function Menu() {
     addEventListener('keydown', ({ key }) => key === 'Escape' && close(), { signal });
     return () => listening.abort();
   }, []);
-  const showKeys = () => {
+  const show = (dialog: 'keyboard' | 'password') => {
     close();
-    overlay.set('keyboard');
+    overlay.set(dialog);
   };
 
   return (
@@ -49,13 +49,18 @@ export function Menu() {
           served by {member}, {location.host}
         </p>
         <Theme />
-        <Button kind="bare" onClick={showKeys}>
+        <Button kind="bare" onClick={() => show('keyboard')}>
           Keyboard shortcuts
         </Button>
         {user && (
           <a class="button bare" href="/access?view=tokens">
             Tokens
           </a>
+        )}
+        {user && !issuer && (
+          <Button kind="bare" writes onClick={() => show('password')}>
+            Change password
+          </Button>
         )}
         <LoginLink kind="bare" />
         {user && (
