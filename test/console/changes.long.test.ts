@@ -110,9 +110,9 @@ describeInBrowser('the timeline in the console', (visit) => {
     await follow(page, 'View document');
     await press(page, 'Roll back to version 2');
     await sees(dialog, 'Version 3 is already a rollback to version 1, by console');
-    expect(await dialog.getByRole('button', { name: 'Roll back', exact: true }).isDisabled()).toBe(true);
+    expect(await dialog.getByRole('button', { name: 'Undo whole change', exact: true }).isDisabled()).toBe(true);
     await dialog.getByLabel('Roll back again').check();
-    await press(dialog, 'Roll back');
+    await press(dialog, 'Undo whole change');
     await expect.poll(() => textOf('pair/host')).toBe('new');
   });
 
@@ -128,9 +128,63 @@ describeInBrowser('the timeline in the console', (visit) => {
     await dialog.getByLabel('Undo the whole change').check();
     await sees(dialog, 'in one revision');
     await expectAccessible(page);
-    await press(dialog, 'Roll back');
+    await press(dialog, 'Undo whole change');
     await dialog.waitFor({ state: 'detached' });
     expect([await textOf('login/host'), await textOf('login/user')]).toEqual(['old', 'old']);
+  });
+
+  it('says in its title and button that a rollback deletes another document', async () => {
+    await client.config.put('pair/first', 'old');
+    await client.config.publish(['first', 'second'].map((key) => ({ name: `pair/${key}`, put: 'new' })));
+    const page = await open('/config/pair/first?view=history');
+    const dialog = page.getByRole('dialog');
+    await press(page, 'Roll back to version 1');
+    await sees(dialog.getByRole('heading'), 'Roll back to version 1, and delete pair/second?');
+    await dialog.getByRole('button', { name: 'Undo whole change and delete 1 document' }).waitFor();
+    await expectAccessible(page);
+    await dialog.getByLabel('Undo the whole change').uncheck();
+    await sees(dialog, 'only part of a change');
+    expect(await dialog.innerText()).not.toContain('--whole');
+    await sees(dialog.getByRole('heading'), 'Roll back to version 1?');
+    await press(dialog, 'Roll back');
+    await dialog.waitFor({ state: 'detached' });
+    expect([await textOf('pair/first'), await textOf('pair/second')]).toEqual(['old', 'new']);
+  });
+
+  it('previews the merge that the rollback of a layered document publishes, in both dialogs', async () => {
+    const { config } = client;
+    await config.put('layer/base.yaml', 'host: old\n');
+    await config.put('merged/app.yaml', 'pool: 1\n', { layers: ['layer/base.yaml'] });
+    const firstMs = Date.now();
+    await until('the clock has advanced', () => Date.now() > firstMs + 1);
+    await config.put('merged/app.yaml', 'pool: 2\n', { part: 'own' });
+    await config.put('layer/base.yaml', 'host: new\n');
+    const page = await open('/changes?namespace=merged');
+    const dialog = page.getByRole('dialog');
+    const expectMerge = async () => {
+      await sees(dialog.locator('.diff'), 'pool: 1');
+      expect(await dialog.locator('.diff').innerText()).not.toContain('old');
+    };
+    await entries(page).filter({ hasText: 'version 2' }).getByRole('link').first().click();
+    await press(page, 'Roll back to before this change');
+    await expectMerge();
+    await page.goto('/config/merged/app.yaml?view=history&version=1');
+    await press(page, 'Roll back to version 1');
+    await expectMerge();
+    await press(dialog, 'Roll back');
+    await dialog.waitFor({ state: 'detached' });
+    expect(await textOf('merged/app.yaml')).toBe('host: new\npool: 1\n');
+  });
+
+  it('gives a large publication one line with its true count, above the earlier changes', async () => {
+    await client.config.put('bulk/before', '1');
+    await client.config.publish(Array.from({ length: 100 }, (_, n) => ({ name: `bulk/${n}`, put: '1' })));
+    const page = await open('/');
+    for (const url of ['/', '/changes?namespace=bulk']) {
+      await page.goto(url);
+      await sees(page, '+99 more');
+      await sees(page, 'bulk/before');
+    }
   });
 
   it('shows an undo during an incident as a response, below the cause', async () => {
@@ -208,6 +262,8 @@ describeInBrowser('the timeline in the console', (visit) => {
     await confirm(page, 'End freeze of live', 'End freeze');
     await page.getByText('is frozen').waitFor({ state: 'detached' });
     await config.put('live/other', 'thawed');
+    await page.goto('/changes?namespace=live&author=console');
+    await sees(entries(page), 'Ended the freeze');
   });
 
   it('groups one-line entries by local day', async () => {

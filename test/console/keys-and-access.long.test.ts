@@ -214,4 +214,85 @@ describeInBrowser('raw keys, roles and tokens in the console', (visit) => {
     await expectAccessible(page);
     expect((await root.auth.roles()).map(({ name }) => name)).toEqual(['web']);
   });
+
+  it('grants a range of keys only on request', async () => {
+    await root.auth.addRole('ranges', ['key read a, b']);
+    const page = await (await visit(cluster.endpoints)).open('/access?view=roles');
+    const dialog = page.getByRole('dialog');
+    await logIn(page, 'boss');
+    await follow(page, 'ranges');
+    await dialog.getByLabel('Permission').selectOption('key read');
+    await dialog.getByLabel('Applies to').fill('apps/, web/');
+    await page.keyboard.press('Enter');
+    await sees(dialog, 'Enter one name without spaces');
+    await dialog.getByLabel('A range of keys').check();
+    await dialog.getByLabel('From', { exact: true }).fill('apps/');
+    await dialog.getByLabel('Up to').fill('web/');
+    await expectAccessible(page);
+    await press(dialog, 'Add grant');
+    await sees(dialog, '2 grants');
+    await press(dialog, 'Revoke key read a, b');
+    await sees(dialog, '1 grant');
+    expect(await root.auth.roles()).toContainEqual({ name: 'ranges', grants: ['key read apps/ web/'] });
+
+    await press(dialog, 'Close');
+    for (const [tab, open, submit] of [
+      ['Roles', 'New role', 'Add role'],
+      ['Tokens', 'New token', 'Create token'],
+    ] as const) {
+      await follow(page, tab);
+      await press(page, open);
+      await press(dialog, 'Add grant');
+      await dialog.getByLabel('Permission').last().selectOption('key write');
+      await dialog.getByLabel('Applies to').last().fill('apps/ web/');
+      expect(await dialog.getByRole('button', { name: submit }).isDisabled()).toBe(true);
+      await press(dialog, 'Cancel');
+    }
+  });
+
+  it('tells apart keys that differ by whitespace, or as text and hex', async () => {
+    for (const key of ['twin/a', 'twin/a ', 'twin/a b', 'twin/a  b', 'twin/\x01', 'twin/0x01']) await put(key, 'v');
+    const page = await (await visit(cluster.endpoints)).open('/keys?prefix=twin/');
+    await logIn(page, 'boss');
+    await sees(page, '6 keys');
+    const names = await page.locator('tbody th').allInnerTexts();
+    expect(new Set(names.map((name) => name.trim())).size).toBe(6);
+  });
+
+  it('names the token in the audit log, finds it by either name, and fits a long user name', async () => {
+    await root.auth.addUser('alexandra.konstantinopoulos@platform.engineering.example.com', { roles: ['web'] });
+    const { secret } = await root.auth.createToken('deploy', { user: 'ann' });
+    await http.as(secret).call('PUT /key', { key: 'app/by-token', value: { text: 'v' } });
+    const page = await (await visit(cluster.endpoints)).open('/access');
+    await logIn(page, 'boss');
+    await sees(page, 'created token ann/deploy');
+    await sees(page, 'alexandra');
+    const users = page.locator('.scroll:has([aria-label=Users])');
+    expect.soft(await users.evaluate((node) => node.scrollWidth - node.clientWidth)).toBe(0);
+    for (const name of ['ann/deploy', 'deploy']) {
+      await page.goto(`/access?token=${name}`);
+      await sees(page.getByRole('row', { name: 'wrote key app/by-token' }), 'token deploy');
+    }
+  });
+
+  it('lets a user who is no administrator change their password, and stay logged in', async () => {
+    const page = await (await visit(cluster.endpoints)).open('/keys');
+    const dialog = page.getByRole('dialog');
+    await logIn(page, 'ann');
+    await page.getByLabel('User menu for ann').click();
+    await press(page, 'Change password');
+    await dialog.getByLabel('New password', { exact: true }).fill('a better one');
+    await dialog.getByLabel('Repeat').fill('a bitter one');
+    expect(await dialog.getByRole('button', { name: 'Change password' }).isDisabled()).toBe(true);
+    await dialog.getByLabel('Repeat').fill('a better one');
+    await expectAccessible(page);
+    await press(dialog, 'Change password');
+    await sees(dialog, 'Your password was changed');
+    await press(dialog, 'Close');
+    await put('app/afterward', 'v');
+    await page.goto('/keys?prefix=app/afterward');
+    await sees(page.locator('tbody'), 'afterward');
+    await expect(root.auth.login('ann', 'password of ann')).rejects.toMatchObject({ reason: 'LOGIN_FAILED' });
+    await root.auth.login('ann', 'a better one');
+  });
 });

@@ -4,6 +4,7 @@ import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { type InstanceData, type QuorateClient, ServicePicker } from '../../src/client/index.js';
 import { TestCluster } from '../support/cluster.js';
+import { HttpApi } from '../support/http-api.js';
 import { freePorts } from '../support/ports.js';
 import { describeInBrowser, expectAccessible, press, sees } from './in-browser.js';
 
@@ -100,6 +101,49 @@ describeInBrowser('services in the console', (visit) => {
     await press(dialog, 'Undo drain');
     await undone;
     expect(await statuses('images')).toEqual(['UP', 'UP']);
+  });
+
+  it('does not clear an instance for stopping while a consumer cannot confirm, or once the drain has ended', async () => {
+    for (const id of ['v-1', 'v-2']) await register('videos', id);
+    const anonymous = client.registry.watch({ namespace: 'prod', services: ['videos'], subscriber: '' });
+    await anonymous[Symbol.asyncIterator]().next();
+    const page = await open('/services/prod/videos/v-1');
+    const dialog = page.getByRole('dialog');
+    await press(page, 'Drain');
+    await press(dialog, 'Drain');
+    await sees(dialog, '0 of 1 consumer');
+    await sees(dialog, 'v-1 is drained');
+    expect.soft(await page.innerText('body')).not.toContain('you can stop');
+    await new HttpApi(cluster.member('n1').client).call('PUT /services/{namespace}/{service}/instances/{id}/status', {
+      namespace: 'prod',
+      service: 'videos',
+      id: 'v-1',
+      status: 'UP',
+    });
+    await sees(dialog.getByRole('heading'), 'The drain of v-1 has ended');
+    expect(await dialog.innerText()).not.toMatch(/acknowledged|Undo drain/);
+  });
+
+  it('moves a service that goes down to the top', async () => {
+    for (const service of ['a', 'b']) await register(service, 'i', { namespace: 'sorted' });
+    const page = await open('/services?namespace=sorted');
+    await sees(page, '2 services');
+    await register('b', 'i', { namespace: 'sorted', status: 'DOWN' });
+    await sees(page.locator('tbody tr').first(), 'sorted/b');
+  });
+
+  it('finds the instances at an exact address first, and a host by address and port', async () => {
+    const more = { namespace: 'found', port: 8443 };
+    await Promise.all(
+      Array.from({ length: 25 }, (_, n) => register('a', `${n}`, { ...more, address: `127.0.9.1${n}` })),
+    );
+    await register('a-service-with-a-long-name', 'exact', { ...more, address: '127.0.9.1' });
+    const page = await open('/hosts?q=127.0.9.1:8443');
+    await page.getByRole('button', { name: 'Search' }).click();
+    await page.getByRole('combobox').fill('127.0.9.1');
+    await sees(page.getByRole('option').first(), 'instance at 127.0.9.1:8443');
+    await page.keyboard.press('Escape');
+    await sees(page, /^1 host$/);
   });
 
   it('takes instances out of service, deletes them, and retries idempotently after a lost response', async () => {
@@ -291,6 +335,14 @@ describeInBrowser('services in the console', (visit) => {
     await dialog.getByLabel("Reset to the instance's own weight, 120").check();
     await press(dialog, 'Reset weight');
     await expect.poll(lightPicks, { timeout: 30_000 }).toBeCloseTo(400, -1);
+    const log = await new HttpApi(cluster.member('n1').client).call('GET /change-log', {
+      namespace: 'prod',
+      service: 'ranker',
+    });
+    expect(log.changes.filter(({ summary }) => summary.includes('weight')).map(({ author }) => author)).toEqual([
+      'console',
+      'console',
+    ]);
   });
 
   it('virtualizes a long table, keeps its rows still under the pointer, and supports the keyboard', async () => {

@@ -4,10 +4,13 @@ import { SteadyRows } from '../../src/console/ui/steady-rows.js';
 /** Each row is a one-character key followed by a value. */
 const listOf = (...rows: string[]) => new SteadyRows(rows, (row) => row.charAt(0));
 
-it('updates values in place, whatever their new order', () => {
+it('updates values in place under the pointer, and takes their new order once it leaves', () => {
   const list = listOf('a1', 'b1', 'c1');
-  list.update(['c2', 'a1', 'b1'], false, 0);
+  const rows = ['c2', 'a1', 'b1'];
+  list.update(rows, true, 0);
   expect(list.rows).toEqual(['a1', 'b1', 'c2']);
+  list.update(rows, false, 1);
+  expect(list.rows).toEqual(rows);
 });
 
 it('inserts a new row in order and highlights it for 4 s', () => {

@@ -47,4 +47,17 @@ describeInBrowser('the usage view', (visit) => {
     await dialog.waitFor({ state: 'detached' });
     expect(await quotas.list()).toMatchObject([{ scope: 'default-user' }]);
   });
+
+  it('lists the namespaces near a quota first, and finds those beyond the first 100', async () => {
+    const { config, quotas } = cluster.client();
+    await Promise.all(Array.from({ length: 105 }, (_, n) => config.put(`large-${n}/a`, 'x'.repeat(500))));
+    for (const name of ['full', 'small']) await config.put(`${name}/a`, '1');
+    await quotas.set({ scope: 'namespace', name: 'full' }, { documents: 1 });
+    const page = await (await visit(cluster.endpoints)).open('/usage');
+    const rows = page.getByRole('table', { name: 'Namespaces' }).locator('tbody tr');
+    await sees(rows.first(), 'of 1, full');
+    await page.getByLabel('Filter by name').fill('SMALL');
+    await sees(rows.first(), 'small');
+    expect(await rows.count()).toBe(1);
+  });
 });

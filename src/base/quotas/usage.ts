@@ -1,5 +1,5 @@
 /** The vocabulary of the usage report, shared by the members, the client and the console. */
-import { amountsOf, type QuotaLimits } from './quotas.js';
+import { amountsOf, type QuotaLimits, quotaResources } from './quotas.js';
 
 export const usageMeasures = [
   'memoryBytes',
@@ -77,3 +77,18 @@ function measuresOf(source: UsageAmounts | null | undefined): UsageAmounts {
 
 /** The fraction of a limit from which its owner counts as near it. */
 export const nearQuotaShare = 0.8;
+
+/** Orders the owners that are near a quota before the others, the fullest first. */
+export function nearQuotaFirst(a: OwnerUsage, b: OwnerUsage): number {
+  return nearestShare(b) - nearestShare(a);
+}
+
+/** Returns the largest fraction of a limit that the owner uses, up to 1, or 0 if it is near none. */
+function nearestShare({ limits, used }: OwnerUsage): number {
+  const shares = quotaResources.map((resource) => {
+    const [max, amount = 0] = [limits[resource], used[resource]];
+    return max === undefined ? 0 : amount >= max ? 1 : amount / max;
+  });
+  const share = Math.max(...shares);
+  return share >= nearQuotaShare ? share : 0;
+}

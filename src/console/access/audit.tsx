@@ -22,7 +22,7 @@ const pauseMs = 400;
 
 const columns: Column<AuditEntry>[] = [
   { title: 'Time', cellClass: 'quiet nowrap', width: '120px', cell: ({ atMs }) => <Time at={atMs} as="clock" /> },
-  { title: 'User', names: true, width: '18%', cell: ({ user, via }) => user || <span class="faint">{via}</span> },
+  { title: 'User', names: true, width: '18%', cell: caller },
   { title: 'Action', cellClass: 'breaks', cell: what },
   { title: 'From', class: 'opt', cellClass: 'mono', width: '140px', cell: ({ from }) => from },
 ];
@@ -36,12 +36,14 @@ const kinds = [
 export function Audit() {
   const who = useDebounced(useParameter('who').trim(), pauseMs);
   const prefix = useDebounced(useParameter('what').replace(/\*$/, ''), pauseMs);
-  const token = useDebounced(useParameter('token'), pauseMs);
+  const token = useDebounced(useParameter('token').trim(), pauseMs);
   const kind = useParameter('show');
+  // The entries about a token call it USER/NAME. A user's name can contain a slash, but a token's cannot.
+  const slash = token.lastIndexOf('/');
   const filter = {
-    who: who || undefined,
+    who: (slash > 0 ? token.slice(0, slash) : who) || undefined,
     what: prefix ? `${prefix}*` : undefined,
-    tokenName: token || undefined,
+    tokenName: token.slice(slash + 1) || undefined,
     refused: kind === 'refused',
     logins: kind === 'logins',
   };
@@ -112,11 +114,23 @@ export function Audit() {
   );
 }
 
+function caller({ user, via, token, revoked }: AuditEntry) {
+  return (
+    <>
+      {user || <span class="faint">{via}</span>}
+      {token && (
+        <div class="quiet small">
+          {revoked && 'revoked '}
+          {via === 'jwt' ? 'rule' : 'token'} {token}
+        </div>
+      )}
+    </>
+  );
+}
+
 function what(entry: AuditEntry) {
-  const { outcome, protocol, call, member, token, revoked, sub, workload } = entry;
-  const origin = [token && `with ${revoked ? 'revoked ' : ''}token ${token}`, sub, workload]
-    .filter(Boolean)
-    .map((each) => `, ${each}`);
+  const { outcome, protocol, call, member, sub, workload } = entry;
+  const origin = [sub, workload].filter(Boolean).map((each) => `, ${each}`);
   const words = describeAuditEntry(entry);
   const isRejected = outcome !== 'ok' && outcome !== 'unknown';
   return (

@@ -9,7 +9,7 @@ import { Icon } from '../ui/icon.js';
 import { Time } from '../ui/time.js';
 import { authorOf } from './attribution.js';
 import { Details } from './details.js';
-import { changeHref } from './links.js';
+import { changeHref, groupHref } from './links.js';
 import { lookOf } from './looks.js';
 import { UndoButton } from './undo.js';
 
@@ -59,10 +59,15 @@ export function ChangeList({ of, label, max, omitsDate, opensGroups, classOf }: 
           const lead =
             group.find((entry) => lookOf(entry).tone === 'bad' && !entry.undoneBy) ?? inEffect[0] ?? group[0];
           return (
-            <Line key={group[0].id} {...propsOf(lead)} others={group.length - 1} startsOpen={opensGroups}>
+            <Line key={group[0].id} {...propsOf(lead)} others={lead.groupSize - 1} startsOpen={opensGroups}>
               <ol class="timeline" aria-label={groupTitle(group.length, lead.groupSize)}>
                 {group.map(itemOf)}
               </ol>
+              {group.length < lead.groupSize && (
+                <p class="hint rest-of-change">
+                  <a href={groupHref(lead)}>Show all {number(lead.groupSize)} entries of this change</a>
+                </p>
+              )}
             </Line>
           );
         })}

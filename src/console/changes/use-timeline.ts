@@ -5,6 +5,8 @@ import { parseName } from '../documents/names.js';
 import { timeOf } from './period.js';
 
 const pageSize = 50;
+/** A large change takes one line, and must leave room for others. Its own page has all of its entries. */
+const maxPerGroup = 20;
 /** No event announces a change to users, quotas or members. */
 const maxAgeMs = 10_000;
 /** The pause before a refresh, for each additional request that a search of a long timeline took. */
@@ -63,6 +65,7 @@ function filterOf(query: URLSearchParams) {
     author: get('author').trim() || undefined,
     search: get('q').trim() || undefined,
     group: get('group') || undefined,
+    maxPerGroup: get('group') ? undefined : maxPerGroup,
     sinceMs: timeOf(get('since')),
     untilMs: timeOf(get('until')),
   };

@@ -6,7 +6,7 @@ import type { Lease } from '../../wire/http/services.js';
 import { contentOf } from '../documents/content.js';
 import { download } from '../documents/files.js';
 import { hrefWith, navigate } from '../frame/router.js';
-import { bytesOf, readable } from '../text/bytes.js';
+import { bytesOf, readable, readableValue } from '../text/bytes.js';
 import { duration } from '../text/times.js';
 import { number, sentence, size } from '../text/words.js';
 import { Button } from '../ui/button.js';
@@ -37,7 +37,7 @@ export function KeyDetails({ of }: { of: Bytes }) {
 
 function Actions({ current, readOnly, mayDelete, onDelete }: Details & { onDelete: () => void }) {
   const reason = readOnly && sentence(readOnly);
-  const fileName = readable(current.key).split('/').at(-1) || 'value';
+  const fileName = readableValue(current.key).split('/').at(-1) || 'value';
   return (
     <div class="actions">
       <Button disabled={reason} onClick={() => navigate(hrefWith({ view: 'edit' }))}>
@@ -116,7 +116,7 @@ function Earlier({ current, earlier, writes }: Details) {
 
 function Value({ of }: { of: KeyValue }) {
   if (of.size === 0) return <span class="faint">empty</span>;
-  return <span class="mono breaks">{`${readable(of.value)}${of.cut ? '…' : ''}`}</span>;
+  return <span class="mono breaks">{`${readableValue(of.value)}${of.cut ? '…' : ''}`}</span>;
 }
 
 /** Shows a revision, with its time if the audit log has one. The store itself records no timestamps. */

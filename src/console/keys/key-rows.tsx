@@ -1,7 +1,7 @@
 import type { KeyValue } from '../../wire/http/keys.js';
 import type { Output } from '../../wire/http/routes.js';
 import { hrefWith } from '../frame/router.js';
-import { bytesOf, hexOf, readable } from '../text/bytes.js';
+import { bytesOf, hexOf, readable, readableValue } from '../text/bytes.js';
 import { duration } from '../text/times.js';
 import { compare, number } from '../text/words.js';
 import { Icon } from '../ui/icon.js';
@@ -57,7 +57,7 @@ export function columnsBelow(base: string): Column<KeyRow>[] {
       class: 'opt',
       cellClass: 'mono quiet',
       width: '26%',
-      cell: ({ value }) => value && readable(value),
+      cell: ({ value }) => value && readableValue(value),
     },
     { title: 'Version', class: 'num opt', width: '90px', cell: ({ version }) => version && number(version) },
     {

@@ -20,6 +20,7 @@ import { Time } from '../ui/time.js';
 const maxChanges = 8;
 /** One change can have many entries. */
 const maxEntries = 50;
+const maxPerGroup = 5;
 
 interface Row {
   readonly key: string;
@@ -49,7 +50,7 @@ async function readChanges(): Promise<Recent> {
 /** Leaves out the outages if they would crowd out the change that preceded them. */
 async function readEntries(): Promise<ChangeEntry[]> {
   const read = async (kind?: string) =>
-    (await api('GET /change-log', { kind, limit: maxEntries, stale: true })).changes;
+    (await api('GET /change-log', { kind, limit: maxEntries, maxPerGroup, stale: true })).changes;
   const all = await read();
   const isCrowded = all.filter(({ kind }) => kind === 'outage').length > maxEntries / 2;
   return isCrowded ? read(changeKinds.filter((kind) => kind !== 'outage').join()) : all;

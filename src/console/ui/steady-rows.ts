@@ -1,8 +1,8 @@
 const newForMs = 4000;
 
 /**
- * Keeps a live list from shifting under the pointer. Values update in place and rows keep their order. Rows are added
- * or removed only while the user is not interacting with the list.
+ * Keeps a live list from shifting under the pointer. Values update in place. Rows are added, removed or reordered
+ * only while the user is not interacting with the list.
  */
 export class SteadyRows<Row> {
   rows: readonly Row[];
@@ -10,6 +10,8 @@ export class SteadyRows<Row> {
   waiting = 0;
   /** The keys of removed rows that are still shown so that the other rows do not move. */
   gone: ReadonlySet<string> = new Set();
+  /** True if the rows are shown otherwise than they were given. */
+  isHeld = false;
   private given: readonly Row[];
   private readonly arrivals = new Map<string, number>();
 
@@ -23,12 +25,12 @@ export class SteadyRows<Row> {
 
   update(given: readonly Row[], isInteracting: boolean, now: number): void {
     for (const [key, at] of this.arrivals) if (now - at >= newForMs) this.arrivals.delete(key);
-    if (given === this.given && (isInteracting || this.waiting + this.gone.size === 0)) return;
+    if (given === this.given && (isInteracting || !this.isHeld)) return;
     this.given = given;
     const current = new Map(given.map((row) => [this.keyOf(row), row]));
     const shown = new Set(this.rows.map(this.keyOf));
     if (isInteracting && shown.size > 0) this.hold(current, shown);
-    else this.merge(current, shown, now);
+    else this.show(current, shown, now);
   }
 
   isNew(key: string): boolean {
@@ -45,19 +47,13 @@ export class SteadyRows<Row> {
     this.rows = this.rows.map((row) => current.get(this.keyOf(row)) ?? row);
     this.gone = new Set([...shown].filter((key) => !current.has(key)));
     this.waiting = current.size - (shown.size - this.gone.size);
+    this.isHeld = this.waiting > 0 || this.rows.some((row, at) => row !== this.given[at]);
   }
 
-  /**
-   * Inserts new rows at their positions in the given order. Existing rows fill the other positions in their previous
-   * order.
-   */
-  private merge(current: ReadonlyMap<string, Row>, shown: ReadonlySet<string>, now: number): void {
-    const kept = [...shown].filter((key) => current.has(key)).values();
-    this.rows = [...current].map(([key, row]) => {
-      if (shown.has(key)) return current.get(kept.next().value ?? key) ?? row;
-      this.arrivals.set(key, now);
-      return row;
-    });
+  private show(current: ReadonlyMap<string, Row>, shown: ReadonlySet<string>, now: number): void {
+    for (const key of current.keys()) if (!shown.has(key)) this.arrivals.set(key, now);
+    this.rows = [...current.values()];
+    this.isHeld = false;
     this.gone = new Set();
     this.waiting = 0;
   }

@@ -24,7 +24,7 @@ export function Steady<Row>({ rows, keyOf, asked = '', children }: Props<Row>) {
   const redraw = useRedraw(list.settlesAt);
 
   // Redraw asynchronously, once the focus has moved to its new element.
-  const left = () => list.waiting + list.gone.size > 0 && setTimeout(redraw);
+  const left = () => list.isHeld && setTimeout(redraw);
   const release = () => redraw(list.update(rows, false, Date.now()));
   const classOf = (row: Row) => (list.gone.has(keyOf(row)) ? 'gone' : list.isNew(keyOf(row)) ? 'new' : undefined);
   return (

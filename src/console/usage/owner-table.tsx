@@ -1,5 +1,6 @@
 import type { QuotaResource } from '../../base/quotas/quotas.js';
 import {
+  nearQuotaFirst,
   nearQuotaShare,
   type OwnerUsage,
   ownerLabel,
@@ -29,7 +30,7 @@ const measures = {
 } as const satisfies Record<string, readonly [UsageMeasure, QuotaResource?]>;
 type Title = keyof typeof measures;
 
-/** The first measure of each section is its default order. */
+/** The first measure of each section is its default order, after the owners that are near a quota. */
 const sections: Readonly<Record<UsageGroup, readonly [heading: string, owner: string, readonly Title[]]>> = {
   namespace: [
     'Namespaces',
@@ -52,17 +53,17 @@ export function measureOfColumn(title: string | undefined): UsageMeasure | undef
 interface Props {
   readonly group: UsageGroup;
   readonly owners: readonly OwnerUsage[] | undefined;
+  readonly isFiltered: boolean;
   readonly actions: Column<OwnerUsage> | undefined;
 }
 
-export function OwnerTable({ group, owners, actions }: Props) {
+export function OwnerTable({ group, owners, isFiltered, actions }: Props) {
   const [heading, ownerTitle, titles] = sections[group];
-  const orderBy = (measure: UsageMeasure) => (a: OwnerUsage, b: OwnerUsage) =>
-    (b.totals[measure] ?? 0) - (a.totals[measure] ?? 0);
-  const { order, sorted } = useOrder(
-    owners,
-    Object.fromEntries(titles.map((each) => [each, orderBy(measures[each][0])])),
-  );
+  const orderBy = (title: Title) => (a: OwnerUsage, b: OwnerUsage) => {
+    const [measure] = measures[title];
+    return (title === titles[0] && nearQuotaFirst(a, b)) || (b.totals[measure] ?? 0) - (a.totals[measure] ?? 0);
+  };
+  const { order, sorted } = useOrder(owners, Object.fromEntries(titles.map((each) => [each, orderBy(each)])));
   const columns: Column<OwnerUsage>[] = [
     { title: ownerTitle, names: true, cellClass: 'owner', cell: ownerLabel },
     ...titles.map((title) => ({
@@ -81,7 +82,7 @@ export function OwnerTable({ group, owners, actions }: Props) {
         rows={sorted}
         order={order}
         keyOf={({ scope, name }) => `${scope}/${name}`}
-        empty={<Empty>No usage yet.</Empty>}
+        empty={<Empty>{isFiltered ? 'No name matches the filter.' : 'No usage yet.'}</Empty>}
       />
     </Section>
   );

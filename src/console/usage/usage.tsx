@@ -4,13 +4,14 @@ import { groupOf, type OwnerUsage, ownerLabel, usageGroups } from '../../base/qu
 import type { Quota } from '../../wire/http/quotas.js';
 import { api } from '../data/api.js';
 import { useSession } from '../data/session.js';
+import { useDebounced } from '../data/use-debounced.js';
 import { useLive } from '../data/use-live.js';
 import { useSlowPoll } from '../data/use-slow-poll.js';
 import { count, list } from '../text/words.js';
 import { Button } from '../ui/button.js';
 import { quorate } from '../ui/command.js';
 import { Empty } from '../ui/empty.js';
-import { useParameter } from '../ui/filters.js';
+import { TextFilter, useParameter } from '../ui/filters.js';
 import { Head, Section } from '../ui/layout.js';
 import { Notice, ReadFailure } from '../ui/notice.js';
 import { Table } from '../ui/table.js';
@@ -25,7 +26,12 @@ export function Usage() {
   const { may } = useSession();
   const [action, setAction] = useState<Action>();
   const sort = measureOfColumn(useParameter('sort'));
-  const usage = useLive(() => api('GET /usage', { sort, stale: true }), [sort], useSlowPoll());
+  const search = useDebounced(useParameter('q').trim());
+  const usage = useLive(
+    () => api('GET /usage', { sort, search, nearQuotaFirst: !sort, stale: true }),
+    [sort, search],
+    useSlowPoll(),
+  );
   const readQuotas = async () => (may.admin ? (await api('GET /quotas', { stale: true })).quotas : []);
   const quotas = useLive(readQuotas, [may.admin], useSlowPoll());
   const { owners, omitted = 0, silentMembers = [] } = usage.data ?? {};
@@ -51,6 +57,10 @@ export function Usage() {
           ? 'What each namespace, key prefix and user uses of the cluster.'
           : 'What you use of the cluster. An administrator can change the quotas.'}
       </Head>
+      <div class="filters">
+        <TextFilter label="Filter by name" />
+        {omitted > 0 && <span class="count">{count(omitted, 'smaller owner')} not shown. Filter to find others.</span>}
+      </div>
       {silentMembers.length > 0 && (
         <Notice tone="warn" title={`No response from ${list(silentMembers)}`}>
           Watches, connections and rates may be too low.
@@ -63,12 +73,12 @@ export function Usage() {
           <OwnerTable
             key={group}
             group={group}
+            isFiltered={search !== ''}
             owners={owners?.filter((owner) => groupOf(owner) === group)}
             actions={may.admin ? actions : undefined}
           />
         ))
       )}
-      {omitted > 0 && <p class="faint">{count(omitted, 'smaller owner')} not shown.</p>}
       {may.admin && quotas.error && !quotas.data && <ReadFailure what="the quotas" of={quotas} />}
       {may.admin && quotas.data && <QuotaList quotas={quotas.data} onAction={setAction} />}
       {action && 'edit' in action && <QuotaDialog owner={action.edit} quotas={quotas.data ?? []} onClose={close} />}

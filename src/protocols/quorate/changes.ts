@@ -59,6 +59,7 @@ export function onListChanges(
     afterId,
     group,
     search,
+    maxPerGroup: request.maxPerGroup,
     kinds: [...new Set(kinds)],
   };
   call.read(request.read, () => {

@@ -1,6 +1,13 @@
 /** The Usage RPC of `quorate.v1.QuotaService`. */
 import { limits } from '../../base/limits.js';
-import { groupOf, usageGroups, usageMeasures } from '../../base/quotas/usage.js';
+import {
+  groupOf,
+  nearQuotaFirst,
+  type OwnerUsage,
+  ownerLabel,
+  usageGroups,
+  usageMeasures,
+} from '../../base/quotas/usage.js';
 import { need } from '../../core/model/grant.js';
 import { checkLimit } from '../../core/model/validate.js';
 import { headerOf } from '../../server/call/header.js';
@@ -14,7 +21,9 @@ const defaultLimit = 100;
 
 export function onUsage(request: UsageRequest, call: UnaryCall<UsageResponseIn>): void {
   const groups = request.by === '' ? usageGroups : [oneOf(usageGroups, request.by, 'by')];
-  const order = largestFirst(oneOf(usageMeasures, request.sort || 'diskBytes', 'sort'));
+  const bySize = largestFirst(oneOf(usageMeasures, request.sort || 'diskBytes', 'sort'));
+  const order = (a: OwnerUsage, b: OwnerUsage) => (request.nearQuotaFirst && nearQuotaFirst(a, b)) || bySize(a, b);
+  const search = request.search.toLowerCase();
   checkLimit(request.limit, 'limit', 0, limits.quotas);
   const limit = request.limit || defaultLimit;
   call.require(need.status);
@@ -24,7 +33,9 @@ export function onUsage(request: UsageRequest, call: UnaryCall<UsageResponseIn>)
       ({ responses, unreachable }) => {
         const { machine, permissions, caller } = call;
         const rows = [caller.usage.meters.stored.read(machine), ...responses.values()].flat();
-        const visible = usageReport(machine, rows).filter((owner) => isVisible(owner, permissions, caller.userName));
+        const visible = usageReport(machine, rows).filter(
+          (owner) => ownerLabel(owner).toLowerCase().includes(search) && isVisible(owner, permissions, caller.userName),
+        );
         const sections = groups.map((group) => visible.filter((owner) => groupOf(owner) === group).sort(order));
         call.reply({
           header: headerOf(call.replica, machine.revision),

@@ -28,6 +28,8 @@ export interface ChangeFilter extends ServiceName {
   readonly afterId?: number;
   readonly group?: string;
   readonly search?: string;
+  /** Counts each action apart, so that the deletions of a large change do not hide behind its publications. */
+  readonly maxPerGroup?: number;
 }
 
 export interface ChangePage {
@@ -53,7 +55,7 @@ export class ChangeReader {
 
   /** Returns the entries below `beforeId`, newest first. */
   async list(viewer: Viewer, filter: ChangeFilter, limit: number, beforeId?: number): Promise<ChangePage> {
-    const { namespace, service, key, kinds, sinceMs, untilMs, author, afterId = 0, group } = filter;
+    const { namespace, service, key, kinds, sinceMs, untilMs, author, afterId = 0, group, maxPerGroup } = filter;
     const relations = service
       ? await this.documents.relations({ services: [{ namespace, service }], sinceMs })
       : undefined;
@@ -70,16 +72,21 @@ export class ChangeReader {
     let [characters, examined, lastId, more] = [0, 0, 0, false];
     const { changeLog } = this.replica.machine;
     const view = new TimelineView(changeLog, viewer);
+    const listed = new Map<string, number>();
     const visit = (stored: ChangeEntry): boolean => {
       if (stored.id <= afterId) return false;
       const entry = matches(stored) && visiblePart(changeLog, stored, viewer);
       // A release must match through a document that the viewer may read.
       if (!entry || !matches(entry)) return true;
+      const part = `${groupIdOf(entry)} ${entry.action}`;
+      const count = listed.get(part) ?? 0;
+      if (maxPerGroup && count >= maxPerGroup) return true;
       more = changes.length >= limit || characters > pageCharacters || examined++ >= searchLimits.perPage;
       if (more) return false;
       lastId = entry.id;
       const change = view.describe(entry);
       if (isFound && !isFound(change)) return true;
+      listed.set(part, count + 1);
       characters += JSON.stringify(change).length;
       return changes.push(change) > 0;
     };

@@ -53,6 +53,8 @@ export const usageParams = {
   by: z.enum(['namespace', 'prefix', 'user']).optional().describe('Report only one kind of owner.'),
   sort: measure.optional().describe('Default: `diskBytes`, and then `requestsPerSecond`.'),
   limit: amount.describe('The maximum number of namespaces, of prefixes and of users. Default: 100.'),
+  search: z.string().optional().describe('Only the owners whose name contains this text, in any case.'),
+  nearQuotaFirst: z.boolean().optional().describe('List the owners that use at least 80% of a quota first.'),
 };
 
 const OwnerUsage = z

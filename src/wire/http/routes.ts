@@ -144,6 +144,7 @@ export const routes = {
       author: text.describe('Only the entries whose `user`, `author` or `commitAuthor` is this name.'),
       afterId: count.optional().describe('Only the entries with a higher ID.'),
       group: text.describe('Only the entries of this group.'),
+      maxPerGroup: z.uint32().optional().describe("Omit a group's entries beyond this many for each action in a page."),
       search: text.describe(
         'Only the entries that contain all of these words, in any case. A page can then be empty although more follow.',
       ),

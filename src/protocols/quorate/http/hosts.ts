@@ -1,7 +1,7 @@
 /** Hosts are not stored. They are the addresses of the instances that the caller may read, joined with Consul's nodes. */
 
 import { StepMeter, type Steps } from '../../../base/async/steps.js';
-import { withoutBrackets } from '../../../base/settings/address.js';
+import { formatAddress, withoutBrackets } from '../../../base/settings/address.js';
 import { currentVersion } from '../../../core/machine/kv/range-query.js';
 import { lostSince, type NodeRecord, nodeRecordOf, nodeRoot } from '../../../core/model/agent-record.js';
 import { need } from '../../../core/model/grant.js';
@@ -153,7 +153,8 @@ function byAttentionAndAddress(a: Host, b: Host): number {
 
 function searchText(address: string, { instances, nodes }: Residents): string {
   const labels = new Set(instances.map(({ row }) => `${row.namespace}/${row.service} ${row.zone}`));
-  return [address, ...nodes.map(({ name }) => name), ...labels].join(' ').toLowerCase();
+  const endpoints = new Set(instances.map(({ row: { port } }) => formatAddress({ host: address, port })));
+  return [address, ...endpoints, ...nodes.map(({ name }) => name), ...labels].join(' ').toLowerCase();
 }
 
 function isUnhealthy({ state }: HostEntry): boolean {

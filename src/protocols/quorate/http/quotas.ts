@@ -17,7 +17,7 @@ export const quotaRoutes = {
   'GET /usage': native(
     quotaService.usage,
     onUsage,
-    ({ by, sort, limit, ...input }) => ({ by, sort, limit, read: readOf(input) }),
+    (input) => ({ ...input, read: readOf(input) }),
     ({ owners, omitted, silentMembers }) => ({ owners: owners.map(ownerUsageOf), omitted, silentMembers }),
   ),
   'PUT /quotas/{scope}': native(quotaService.set, onSetQuota, (input) => input, quotaOf),

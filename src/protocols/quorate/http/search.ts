@@ -1,5 +1,6 @@
 import { type Key, keyBytes } from '../../../base/ids.js';
 import { limits } from '../../../base/limits.js';
+import { formatAddress, withoutBrackets } from '../../../base/settings/address.js';
 import { CONFIG_ROOT, parseConfigKey } from '../../../core/model/config-keys.js';
 import { need } from '../../../core/model/grant.js';
 import { unreserved } from '../../../core/model/permissions.js';
@@ -44,8 +45,12 @@ export function searchRoutes(index: ServiceIndex) {
 }
 
 class Search {
-  /** The best hits of each kind. Shorter names rank higher because they match the query more closely. */
-  private readonly found: Record<Hit['kind'], { readonly hit: Hit; readonly length: number }[]> = {
+  /**
+   * The best hits of each kind. Shorter names rank higher because they match the query more closely. The instances at
+   * exactly the given address come before all others.
+   */
+  private readonly found: Record<Hit['kind'] | 'exact', { readonly hit: Hit; readonly length: number }[]> = {
+    exact: [],
     service: [],
     document: [],
     instance: [],
@@ -68,14 +73,12 @@ class Search {
     const path = `${name.namespace}/${name.service}`;
     // If the query matches the service name, do not also match all of its instances by that name.
     const before = this.offer(path, 'service', () => ({ kind: 'service', ...name })) ? '' : `${path}/`;
-    for (const { id, address, port } of instances.values())
-      this.offer(`${before}${id} ${address}:${port}`, 'instance', () => ({
-        kind: 'instance',
-        ...name,
-        id,
-        address,
-        port,
-      }));
+    for (const { id, address, port } of instances.values()) {
+      const host = withoutBrackets(address).toLowerCase();
+      const endpoint = formatAddress({ host, port });
+      const kind = host === this.text || endpoint === this.text ? 'exact' : 'instance';
+      this.offer(`${before}${id} ${endpoint}`, kind, () => ({ kind: 'instance', ...name, id, address, port }));
+    }
   };
 
   readonly inKey = (key: Key): boolean => {
@@ -90,15 +93,16 @@ class Search {
 
   /** Trims hits from the kind that has the most, so that one kind cannot crowd out the others. */
   result(): Output<'GET /search'> {
-    const kinds = Object.values(this.found);
-    while (kinds.flat().length > maxHits) kinds.reduce((a, b) => (b.length >= a.length ? b : a)).pop();
+    const { exact, ...others } = this.found;
+    const kinds = Object.values(others);
+    while (exact.length + kinds.flat().length > maxHits) kinds.reduce((a, b) => (b.length >= a.length ? b : a)).pop();
     return {
-      hits: kinds.flat().map(({ hit }) => hit),
+      hits: [exact, ...kinds].flat().map(({ hit }) => hit),
       more: this.matches > maxHits || this.keys >= limits.keysSearched,
     };
   }
 
-  private offer(name: string, kind: Hit['kind'], hit: () => Hit): boolean {
+  private offer(name: string, kind: Hit['kind'] | 'exact', hit: () => Hit): boolean {
     if (!name.toLowerCase().includes(this.text)) return false;
     this.matches++;
     const best = this.found[kind];
