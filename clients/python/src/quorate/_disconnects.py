@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from typing import Any
 
 from ._hang_limit import MAX_DISCONNECT_SECONDS, HangLimit
-from ._outcome import Count, Header, Outcome
+from ._outcome import Count, Header, Outcome, is_long_lived
 from ._threads import Task, unpatched
 
 CHECK_SECONDS = 0.25
@@ -16,12 +16,10 @@ _poll = unpatched("select", "poll") if _PEER_CLOSED else None
 
 
 class SocketOutcome(Outcome):
-    def __init__(
-        self, count: Count, limit: HangLimit, target: str, header: Header, fd: int, waiting: set["SocketOutcome"]
-    ) -> None:
-        super().__init__(count, limit, target, header)
+    def __init__(self, disconnects: "Disconnects", is_long_lived: bool, fd: int = -1) -> None:
+        super().__init__(disconnects.count, disconnects.limit, is_long_lived)
         self._fd = fd if _poll else -1
-        self._waiting = waiting
+        self._waiting = disconnects.waiting
         # Whether the last check found the caller waiting for the response.
         self._was_waiting: bool | None = None
 
@@ -59,20 +57,23 @@ class Disconnects:
     """Its task runs only while there are requests."""
 
     def __init__(self, count: Count) -> None:
-        self._count = count
-        self._limit = HangLimit()
+        self.count = count
+        self.limit = HangLimit()
+        self.waiting: set[SocketOutcome] = set()
         self._lock = threading.Lock()
         self._is_closed = threading.Event()
-        self._waiting: set[SocketOutcome] = set()
         self._task: Task | None = None
 
     def track(self, target: str, header: Header, fd: int) -> SocketOutcome:
         """`fd` is the request's socket, or -1 if the server does not reveal it."""
-        outcome = SocketOutcome(self._count, self._limit, target, header, fd, self._waiting)
-        with self._lock:
-            self._waiting.add(outcome)
-            self._task = self._task or Task("disconnects", self._run)
+        outcome = SocketOutcome(self, is_long_lived(target, header), fd)
+        self.add(outcome)
         return outcome
+
+    def add(self, outcome: SocketOutcome) -> None:
+        with self._lock:
+            self.waiting.add(outcome)
+            self._task = self._task or Task("disconnects", self._run)
 
     def close(self) -> None:
         self._is_closed.set()
@@ -83,17 +84,17 @@ class Disconnects:
 
     def _max_pause(self) -> float:
         """A request that arrives during a pause must be checked as soon as it reaches the disconnect threshold."""
-        return min(CHECK_SECONDS, self._limit.disconnect_seconds)
+        return min(CHECK_SECONDS, self.limit.disconnect_seconds)
 
     def _run(self) -> None:
         pause = self._max_pause()
         while not self._is_closed.wait(pause):
             with self._lock:
-                if not self._waiting:
+                if not self.waiting:
                     self._task = None
                     return
             pause = self._max_pause()
-            for outcome in self._waiting.copy():
+            for outcome in self.waiting.copy():
                 if (remaining := outcome.disconnect_seconds - outcome.seconds) > 0:
                     pause = min(pause, max(remaining, 0.01))
                 else:

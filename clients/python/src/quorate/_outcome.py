@@ -35,11 +35,22 @@ def has_body(header: Header, method: str, version: str) -> bool:
     return bool(header("transfer-encoding")) or (version.startswith(("2", "3")) and method in ("POST", "PUT", "PATCH"))
 
 
-class Outcome:
-    """The first event that decides a request counts, and later ones are ignored. `target` is the path and query."""
+def is_long_lived(target: str, header: Header) -> bool:
+    """`target` is the path and query."""
+    return (
+        # Java's client offers h2c with ordinary requests.
+        header("upgrade").lower() not in ("", "h2c")
+        or "text/event-stream" in header("accept").lower()
+        or "wait=" in header("prefer").lower()
+        or bool(_LONG_POLL.search(target))
+    )
 
-    def __init__(self, count: Count, limit: HangLimit, target: str, header: Header) -> None:
-        self._count, self._target, self._header = count, target, header
+
+class Outcome:
+    """The first event that decides a request counts, and later ones are ignored."""
+
+    def __init__(self, count: Count, limit: HangLimit, is_long_lived: bool) -> None:
+        self._count, self._is_long_lived = count, is_long_lived
         self._limit, self._hung_after = limit, limit.seconds
         self.disconnect_seconds = limit.disconnect_seconds
         self._is_abandoned = False
@@ -60,7 +71,7 @@ class Outcome:
 
     def finish(self, has_raised: bool = False) -> None:
         outcome = FAILED if has_raised else outcome_of(self.status)
-        is_timed = outcome == SUCCEEDED and not self._is_abandoned and not self.is_long_lived()
+        is_timed = outcome == SUCCEEDED and not self._is_abandoned and not self._is_long_lived
         if is_timed:
             self._limit.learn(self.seconds)
         if self._decide() and not self._is_abandoned:
@@ -71,7 +82,7 @@ class Outcome:
         if not self._is_abandoned and not self._decided.locked():
             if self.status:
                 self._count_untimed(outcome_of(self.status))
-            elif self.is_long_lived():
+            elif self._is_long_lived:
                 self.ignore()
             elif not self.is_uploading and (has_waited or self._limit.short_timeouts.note_disconnect(self.seconds)):
                 self._count_untimed(HUNG)
@@ -81,20 +92,11 @@ class Outcome:
         """Counts the request as hung if its response is overdue."""
         if self.is_uploading and not self._is_abandoned:
             self._hung_after = self.seconds + self._limit.seconds
-        elif self.seconds >= self._hung_after and not self.status and not self.is_long_lived():
+        elif self.seconds >= self._hung_after and not self.status and not self._is_long_lived:
             self._count_untimed(HUNG)
 
     def ignore(self) -> None:
         self._decide()
-
-    def is_long_lived(self) -> bool:
-        return (
-            # Java's client offers h2c with ordinary requests.
-            self._header("upgrade").lower() not in ("", "h2c")
-            or "text/event-stream" in self._header("accept").lower()
-            or "wait=" in self._header("prefer").lower()
-            or bool(_LONG_POLL.search(self._target))
-        )
 
     def _count_untimed(self, outcome: int) -> None:
         if self._decide():
