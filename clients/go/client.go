@@ -48,7 +48,7 @@ type Client struct {
 	registration atomic.Pointer[registration]
 	draining     chan struct{} // Holds a token during a drain, so that concurrent calls wait for the first.
 	isCutOff     atomic.Bool   // True if no member has served the drain.
-	isServer     atomic.Bool   // True once Handler has counted a request.
+	isServer     atomic.Bool   // True once Handler or an RPCCounter has counted a request.
 	hangLimit    hangLimit
 
 	mu    sync.Mutex
@@ -82,6 +82,11 @@ func (c *Client) Count(calls, errors int) {
 	if calls > 0 {
 		c.process.count(calls, max(0, min(errors, calls)))
 	}
+}
+
+func (c *Client) countServed(result outcome, took time.Duration) {
+	c.isServer.Store(true)
+	c.process.countRequest(result, took)
 }
 
 // Drain drains and deregisters the instance. Keep serving until it returns. Watches continue. It lasts as long as the

@@ -73,8 +73,7 @@ type exchange struct {
 
 func (e *exchange) count(result outcome, took time.Duration) {
 	if !e.isDecided.Swap(true) {
-		e.client.isServer.Store(true)
-		e.client.process.countRequest(result, took)
+		e.client.countServed(result, took)
 	}
 }
 
@@ -107,7 +106,7 @@ func (e *exchange) onContextEnd() {
 }
 
 func (e *exchange) hasTimedOut() bool {
-	limit, waited := &e.client.hangLimit, time.Since(e.arrived)
+	waited := time.Since(e.arrived)
 	if idle, isUnfinished := e.body.sinceLastRead(); isUnfinished {
 		if idle == 0 {
 			return false
@@ -115,8 +114,7 @@ func (e *exchange) hasTimedOut() bool {
 		waited = idle
 	}
 	// A deadline is the server's own, as with http.TimeoutHandler.
-	return errors.Is(e.ctx.Err(), context.DeadlineExceeded) || waited >= limit.disconnectThreshold() ||
-		limit.short.noteDisconnect(waited)
+	return errors.Is(e.ctx.Err(), context.DeadlineExceeded) || e.client.hangLimit.noteDisconnect(waited)
 }
 
 func (e *exchange) onOverdue() {

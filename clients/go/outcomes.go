@@ -114,6 +114,11 @@ func (l *hangLimit) disconnectThreshold() time.Duration {
 	return cmp.Or(l.disconnect, maxDisconnect)
 }
 
+// noteDisconnect records that a caller left without a response, and reports whether that counts as a timeout.
+func (l *hangLimit) noteDisconnect(waited time.Duration) bool {
+	return waited >= l.disconnectThreshold() || l.short.noteDisconnect(waited)
+}
+
 // percentile returns the upper bound of the percentile's bucket. The caller holds mu.
 func (l *hangLimit) percentile(percent, total int) time.Duration {
 	bucket := 0

@@ -12,9 +12,9 @@ import weakref
 from collections.abc import Callable, Sequence
 from http.server import BaseHTTPRequestHandler
 from pathlib import Path
-from typing import TypeVar
+from typing import Any, TypeVar
 
-from . import _lifecycle, _uwsgi
+from . import _lifecycle, _rpc, _uwsgi
 from ._disconnects import Disconnects
 from ._document import Document
 from ._errors import QuorateError, log
@@ -153,6 +153,13 @@ class Client:
         if not (isinstance(calls, int) and isinstance(errors, int) and 0 <= errors <= calls):
             raise ValueError("calls and errors must be integers, with errors between 0 and calls")
         self._process.counts.add(int(calls), int(errors))
+
+    def count_rpc(self, method: str, handler: Any) -> Any:
+        """Counts one call of a grpc or grpc.aio server, for canary analysis. Call it in the server's first interceptor.
+
+        `handler` is the result of the interceptor's continuation. Return the result of this method in its place.
+        """
+        return _rpc.counted(self._disconnects, method, handler)
 
     def drain(self, timeout: float | None = None) -> None:
         """Drains and deregisters the instance. Keep serving until this returns. Watches continue."""

@@ -166,6 +166,17 @@ public final class Client implements AutoCloseable {
   }
 
   /**
+   * Starts counting one call of a gRPC server, for canary analysis. Call it in the server's outermost interceptor.
+   *
+   * @param method the full name, such as "shop.Orders/Get"
+   * @param isStream true unless the method is unary
+   * @param timeout the time until the call's deadline, or null if it has none
+   */
+  public CountedRpc countRpc(String method, boolean isStream, Duration timeout) {
+    return new CountedRpc(requests, method, isStream, timeout);
+  }
+
+  /**
    * Drains and deregisters the instance. Keep serving until this returns. Watches continue. It lasts as long as the
    * drain needs, and gives up after 7 s without a response from the cluster.
    */

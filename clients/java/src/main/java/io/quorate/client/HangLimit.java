@@ -14,6 +14,7 @@ final class HangLimit {
   private static final int MAX_SAMPLES = 1_000;
 
   private final int[] recent = new int[Counts.BUCKETS];
+  private final ShortTimeouts shortTimeouts = new ShortTimeouts();
   private volatile int ms = INITIAL_MS;
   private volatile int disconnectMs = MAX_DISCONNECT_MS;
 
@@ -26,8 +27,14 @@ final class HangLimit {
     return disconnectMs;
   }
 
+  /** Records that a caller left without a response, and returns true if that counts as a timeout. */
+  boolean noteDisconnect(long waitedMs) {
+    return waitedMs >= disconnectMs || shortTimeouts.noteDisconnect(waitedMs);
+  }
+
   /** Call this also for a request that succeeds after it was counted as hung, or slow routes would stay hung. */
   synchronized void learn(long tookMs) {
+    shortTimeouts.learn(tookMs);
     recent[Counts.bucketOf(tookMs)]++;
     int total = Arrays.stream(recent).sum();
     if (total < MIN_SAMPLES) {

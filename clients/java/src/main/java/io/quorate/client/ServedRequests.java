@@ -61,6 +61,15 @@ final class ServedRequests {
     return request;
   }
 
+  /** Starts tracking a gRPC call. The caller of a unary call gets no response until the call is closed. */
+  Served beginRpc(boolean isStream, boolean isMonitor) {
+    var request = new Served(isStream, limit.ms(), () -> isStream);
+    if (!isMonitor) {
+      add(request);
+    }
+    return request;
+  }
+
   /** Waits for all requests but long polls and event streams. */
   synchronized void awaitFinished(Deadline end) throws InterruptedException {
     while (!end.hasPassed() && !active.stream().allMatch(each -> each.isLongLived)) {
@@ -143,6 +152,13 @@ final class ServedRequests {
         boolean isLate = wasSeenLate || arrived.plus(HangLimit.MAX_DISCONNECT_MS).hasPassed();
         boolean hasTimedOut = isLate && !waiting.plus(2 * SAMPLE_MS).hasPassed() && !isLongLived;
         counts.addServed(hasTimedOut ? Outcome.HUNG : Outcome.of(status), Counts.UNTIMED);
+      }
+    }
+
+    /** Ends a request whose caller has left without a response, in a server that reports this. */
+    void abandon(boolean isAtDeadline) {
+      if (remove(this) && !isHung && !isLongLived && (isAtDeadline || limit.noteDisconnect(arrived.elapsedMs()))) {
+        counts.addServed(Outcome.HUNG, Counts.UNTIMED);
       }
     }
 
