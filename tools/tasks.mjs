@@ -19,6 +19,8 @@ const languageExample = (name, needs) => [
   [...ts('test/clients/main.ts'), name],
 ];
 
+const languageGuides = ['docs/guides/go.md', 'docs/guides/java.md', 'docs/guides/python.md'];
+
 const tasks = {
   verify: {
     all: [
@@ -168,7 +170,10 @@ const tasks = {
     ],
     drills: [
       'Failed requests of every kind of consumer, including Envoy and Spring, during deployments and crashes, clients after a restore, and the release and discovery drills with the Python, Go and Java libraries; parts: discovery, libraries, outcomes, restore, verdicts (38 min; needs Linux, Envoy, Prometheus, Python, Go, Java 17, Maven and a full clone)',
-      { needs: ['go', 'java', 'python', 'envoy', 'promtool', 'full-clone'], reads: ['src/protocols', 'clients'] },
+      {
+        needs: ['go', 'java', 'python', 'envoy', 'promtool', 'full-clone'],
+        reads: ['src/protocols', 'clients', ...languageGuides],
+      },
       vitest('test/drills'),
     ],
     aging: [
@@ -220,14 +225,14 @@ const tasks = {
       'Load balancing, drains and failover with unmodified gRPC xDS clients, without and with authentication and TLS; parts: go, java, python, node; -t PATTERN selects tests (3 min; needs Linux, Go 1.26, Java 17, Maven and Python 3.10)',
       {
         needs: ['iproute2', 'go', 'java', 'python'],
-        reads: [...suiteOf('xds'), 'docs/guides/go.md', 'docs/guides/java.md', 'docs/guides/python.md'],
+        reads: [...suiteOf('xds'), ...languageGuides],
       },
       ts('test/protocols/xds/clients/main.ts'),
     ],
     languages: [
-      "Linters and the guides' programs for the Python, Go and Java libraries, without and with TLS and authentication; parts: python, go, java (3 min; needs Python 3.10, Go 1.26, a C compiler, Java 17 and Maven)",
-      { needs: ['go', 'c-compiler', 'java', 'python'], reads: ['clients'] },
-      [...ts('test/clients/main.ts'), '--lint', '--both'],
+      "Linters and the guides' programs for the Python, Go and Java libraries, without and with TLS and authentication, and the contract with their gRPC servers; parts: python, go, java (6 min; needs Python 3.10, Go 1.26, a C compiler, Java 17 and Maven)",
+      { needs: ['go', 'c-compiler', 'java', 'python'], reads: ['clients', ...languageGuides] },
+      [...ts('test/clients/main.ts'), '--lint', '--both', '--grpc'],
     ],
     ways: [
       'Each library, the agent, `config sync` and the plain gRPC examples through a balancer, a DNS name, a tunnel and IPv6, while their member fails; PATTERN..., --leader (7 min; needs IPv6, Python, Go, Java 17 and Maven)',

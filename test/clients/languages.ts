@@ -38,6 +38,12 @@ export async function installJavaLibrary(directory: string): Promise<void> {
   await maven((await copyOf('clients/java', directory)).cwd, '-Dmaven.test.skip', 'install');
 }
 
+/** Runs the contract's cells whose titles match every pattern. */
+export function runContract(patterns: readonly string[], env = {}): Promise<string> {
+  const command = [process.execPath, '--import', 'tsx', 'test/clients/contract/main.ts', ...patterns, '--quiet'];
+  return runOrThrow(command, { cwd: packageFile('.'), env });
+}
+
 export const languages = {
   python: {
     exitCode: 0,
@@ -81,8 +87,7 @@ export const languages = {
       // The race detector needs cgo, which conda-forge's Go disables by default.
       const env = { CGO_ENABLED: '1', CC: process.env.CC ?? 'cc' };
       await runOrThrow(['go', 'test', '-race', '-trimpath'], { cwd, env });
-      const contract = [process.execPath, '--import', 'tsx', 'test/clients/contract/main.ts', '^go', '--quiet'];
-      await runOrThrow(contract, { cwd: packageFile('.'), env: { ...env, GOFLAGS: '-race' } });
+      await runContract(['^go'], { ...env, GOFLAGS: '-race' });
     },
     test: () => runOrThrow(['go', 'test', '-count=1'], { cwd: packageFile('clients/go') }),
   },

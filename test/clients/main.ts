@@ -2,13 +2,14 @@
  * Installs the Python, Go or Java library, and runs its guide's program.
  *
  *   npm run example -- python|go|java [--secure]     --secure: with TLS and authentication
- *   npm run verify -- languages [NAME...]            lints, and runs without and with --secure; by default, all languages
+ *   npm run verify -- languages [NAME...]            lints, runs without and with --secure, and runs the contract with the
+ *                                                    guide's gRPC interceptor; by default, all languages
  */
 import { parseArgs } from 'node:util';
 import { errorMessage } from '../../src/base/thrown.js';
 import { removeDirectory, temporaryDirectory } from '../../src/testing/cleanup.js';
 import { runScenario } from './example.js';
-import { type Language, languages } from './languages.js';
+import { type Language, languages, runContract } from './languages.js';
 
 const interrupted = new AbortController();
 for (const name of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(name, () => interrupted.abort());
@@ -34,6 +35,7 @@ try {
     options: {
       secure: { type: 'boolean', default: false },
       both: { type: 'boolean', default: false },
+      grpc: { type: 'boolean', default: false },
       lint: { type: 'boolean', default: false },
     },
     allowPositionals: true,
@@ -59,6 +61,10 @@ try {
       );
   });
   await allOf(scenarios);
+  for (const { name } of values.grpc ? installed : [])
+    await titled(name, (report) =>
+      runContract([`^${name}`, 'gRPC counts']).then(() => report('gRPC calls are counted')),
+    );
 } catch (error) {
   if (!signal.aborted) console.error(`error: ${errorMessage(error)}`);
   process.exitCode = 1;

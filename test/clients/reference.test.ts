@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { packageFile } from '../../src/base/package.js';
 import { exceptions } from './contract/exceptions.js';
-import { cells, scenarios } from './contract/table.js';
+import { allCells, scenarios } from './contract/table.js';
 
 /** Rules without a scenario: a quote from each, and the file that tests it. */
 const testedElsewhere = {
@@ -58,6 +58,6 @@ it('the page lists exactly the exceptions of the contract', () => {
 
 it('every exception is used, and every scenario runs', () => {
   expect(new Set(all.flatMap(({ except = [] }) => except))).toEqual(new Set(Object.keys(exceptions)));
-  expect(all.filter((each) => !cells.some(({ scenario }) => scenario === each))).toEqual([]);
-  expect(new Set(cells.map(({ title }) => title)).size).toBe(cells.length);
+  expect(all.filter((each) => !allCells.some(({ scenario }) => scenario === each))).toEqual([]);
+  expect(new Set(allCells.map(({ title }) => title)).size).toBe(allCells.length);
 });

@@ -43,8 +43,8 @@ export async function buildProject(project: string, ...overrides: string[]): Pro
 }
 
 /** Returns the jars that a project's main sources need, without compiling them. */
-export async function dependenciesOf(project: string): Promise<string[]> {
-  const build = { project, inputs: ['pom.xml'], settings: [...listJars, '-DincludeScope=compile'] };
+export async function dependenciesOf(project: string, scope: 'compile' | 'runtime' = 'compile'): Promise<string[]> {
+  const build = { project, inputs: ['pom.xml'], settings: [...listJars, `-DincludeScope=${scope}`] };
   await runMaven(build);
   return jarsIn(directoryOf(build));
 }

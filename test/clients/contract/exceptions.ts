@@ -15,12 +15,15 @@ export const exceptions = {
   'No default consumer': ['TypeScript'],
   'Fails fast at startup': ['TypeScript'],
   'Synchronous listeners': ['TypeScript'],
-  'Cannot see handlers return': ['TypeScript'],
+  'Cannot see handlers return': ['TypeScript', 'Java (grpc-java)'],
   'Parses bytes': ['Python', 'Go'],
   'Explicit zone': ['Go'],
   'Zero is unset': ['Go'],
   'Dual-stack wildcard': ['Go', 'Java'],
   'Cannot see disconnects': ['Java', 'Python (hidden socket)'],
+  'Cannot see cancellations': ['Python (grpc.aio with threads)'],
+  'Cannot see uploads': ['Java (grpc-java)', 'Python (grpcio)', 'Python (grpc.aio with threads)'],
+  'Cannot see encoding errors': ['Go (grpc-go)', 'Java (grpc-java)'],
 } as const satisfies Record<string, readonly Subject[]>;
 
 export type ExceptionName = keyof typeof exceptions;

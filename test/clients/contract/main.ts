@@ -9,7 +9,7 @@ import path from 'node:path';
 import { parseArgs } from 'node:util';
 import { sourcesIn } from './libraries.js';
 import { Runner } from './runner.js';
-import { cells } from './table.js';
+import { allCells } from './table.js';
 
 const { values, positionals } = parseArgs({
   options: {
@@ -21,7 +21,7 @@ const { values, positionals } = parseArgs({
   },
   allowPositionals: true,
 });
-const chosen = cells.filter(({ title }) => positionals.every((pattern) => new RegExp(pattern, 'i').test(title)));
+const chosen = allCells.filter(({ title }) => positionals.every((pattern) => new RegExp(pattern, 'i').test(title)));
 
 if (values.list) console.log(chosen.map(({ title }) => title).join('\n'));
 else {

@@ -7,6 +7,8 @@ import { errorMessage } from '../../../src/base/thrown.js';
 import { removeDirectory, temporaryDirectory } from '../../../src/testing/cleanup.js';
 import { reportRepeat } from '../../support/repeats.js';
 import { measureWaits, withWaits } from '../../support/starvation.js';
+import { buildGrpcServer } from '../grpc/servers.js';
+import type { Launch } from '../languages.js';
 import { TimingError } from './expectations.js';
 import { Fixtures } from './fixtures.js';
 import { checkout, type LibraryName, libraries, type Sources } from './libraries.js';
@@ -58,13 +60,17 @@ export class Runner {
     libraries[name].build(this.options.sources ?? checkout, this.subdirectory(name)),
   );
 
+  private readonly buildGrpc = memoized((name: LibraryName) =>
+    buildGrpcServer(name, this.options.sources ?? checkout, this.subdirectory(`${name}-grpc`)),
+  );
+
   constructor(private readonly options: RunnerOptions = {}) {
     this.fixtures = new Fixtures(options.members);
   }
 
   /** Builds the programs, and then starts the cells. No outcome rejects. */
   async start(cells: readonly Cell[]): Promise<Map<Cell, Promise<Outcome>>> {
-    await Promise.allSettled([this.fixtures.main(), ...cells.map(({ library }) => this.build(library))]);
+    await Promise.allSettled([this.fixtures.main(), ...cells.map((cell) => this.programOf(cell))]);
     return new Map(cells.map((cell) => [cell, this.run(cell)]));
   }
 
@@ -94,11 +100,16 @@ export class Runner {
     }
   }
 
-  private async attempt({ scenario, library, variant }: Cell): Promise<void> {
+  private programOf({ scenario, library }: Cell): Promise<Launch> {
+    return scenario.each === 'grpcServers' ? this.buildGrpc(library) : this.build(library);
+  }
+
+  private async attempt(cell: Cell): Promise<void> {
+    const { scenario, library, variant } = cell;
     const { fixtures, throttle } = this;
-    const [launch, directory] = [await this.build(library), this.subdirectory(`stage-${++this.stages}`)];
+    const [launch, directory] = [await this.programOf(cell), this.subdirectory(`stage-${++this.stages}`)];
     const choose = (kind: 'servers' | 'callers') => (scenario.each === kind ? variant : libraries[library][kind][0]);
-    const [server, caller] = [choose('servers'), choose('callers')];
+    const [server, caller] = [scenario.each === 'grpcServers' ? variant : choose('servers'), choose('callers')];
     const stage = await Stage.create({ library, server, caller, launch, fixtures, directory, throttle });
     const waits = measureWaits();
     let timer: NodeJS.Timeout | undefined;

@@ -10,8 +10,8 @@ export interface Scenario {
   readonly except?: readonly ExceptionName[];
   /** Makes it the check of an exception: only those libraries run it. */
   readonly only?: ExceptionName;
-  /** Runs it with each of a library's servers or HTTP clients, instead of only the first. */
-  readonly each?: 'servers' | 'callers';
+  /** Runs it with each of a library's servers, gRPC servers or HTTP clients, instead of only the first. */
+  readonly each?: 'servers' | 'grpcServers' | 'callers';
   /** Limits `each` to these. */
   readonly among?: readonly string[];
   /** The last release whose libraries, or whose members, fail it. */

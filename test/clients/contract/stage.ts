@@ -7,6 +7,7 @@ import path from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { replaceFile } from '../../../src/base/system/replace-file.js';
 import type { Instance, InstanceData, QuorateClient } from '../../../src/client/index.js';
+import { GrpcCaller } from '../grpc/calls.js';
 import type { Launch } from '../languages.js';
 import { expectSoon } from './expectations.js';
 import { type Fixtures, longLease, type Site } from './fixtures.js';
@@ -73,27 +74,10 @@ export class Stage {
   }
 
   /** Starts a program, and creates its client. */
-  start({
-    via = [this.member],
-    env,
-    launch = this.setup.launch,
-    launcher = [],
-    ...options
-  }: StartOptions = {}): Promise<Program> {
-    const { directory, throttle } = this.setup;
-    const endpoints = via.map(({ endpoint }) => endpoint).join();
-    return throttle(async () => {
-      const program = new Program([...launcher, ...launch.command], directory, {
-        ...{
-          QUORATE_ENDPOINTS: endpoints,
-          PORT: String(await this.fixtures.freePort()),
-        },
-        ...(options.service === undefined && { QUORATE_CONSUMER: `worker-${this.programs.length + 1}` }),
-        CALLER: this.setup.caller,
-        ...launch.env,
-        ...env,
-      });
-      this.programs.push(program);
+  start({ via, env, launch, launcher, ...options }: StartOptions = {}): Promise<Program> {
+    return this.setup.throttle(async () => {
+      const consumer = options.service === undefined && { QUORATE_CONSUMER: `worker-${this.programs.length + 1}` };
+      const program = await this.spawn({ ...consumer, ...env }, via, launch, launcher);
       await program.run('connect', options);
       return program;
     });
@@ -124,6 +108,23 @@ export class Stage {
     await this.untilRegistered(program);
     await this.untilConfirmed();
     return program;
+  }
+
+  /** Starts the gRPC server of a scenario for `grpcServers`. That program takes no commands. */
+  async servingGrpc(): Promise<{ readonly program: Program; readonly caller: GrpcCaller }> {
+    const program = await this.setup.throttle(async () => {
+      const started = await this.spawn({
+        QUORATE_SERVICE: this.web,
+        DOCUMENT: this.document,
+        SERVER: this.setup.server,
+      });
+      await this.untilRegistered(started);
+      return started;
+    });
+    await this.untilConfirmed();
+    const caller = new GrpcCaller(program.port);
+    this.defer(() => caller.close());
+    return { program, caller };
   }
 
   /** Returns another way to a member, by default that of the main cluster. */
@@ -252,5 +253,22 @@ export class Stage {
   async close(): Promise<void> {
     await Promise.all(this.programs.map((program) => program.end('SIGKILL')));
     for (const cleanup of this.cleanups) await cleanup();
+  }
+
+  private async spawn(
+    env: NodeJS.ProcessEnv,
+    via: StartOptions['via'] = [this.member],
+    launch = this.setup.launch,
+    launcher: readonly string[] = [],
+  ): Promise<Program> {
+    const program = new Program([...launcher, ...launch.command], this.setup.directory, {
+      QUORATE_ENDPOINTS: via.map(({ endpoint }) => endpoint).join(),
+      PORT: String(await this.fixtures.freePort()),
+      CALLER: this.setup.caller,
+      ...launch.env,
+      ...env,
+    });
+    this.programs.push(program);
+    return program;
   }
 }

@@ -9,6 +9,7 @@ import { counts } from './scenarios/counts.js';
 import { discovery } from './scenarios/discovery.js';
 import { documents } from './scenarios/documents.js';
 import { encryption } from './scenarios/encryption.js';
+import { grpcCounts } from './scenarios/grpc-counts.js';
 import { longevity } from './scenarios/longevity.js';
 import { ownAddress } from './scenarios/own-address.js';
 import { recovery } from './scenarios/recovery.js';
@@ -28,6 +29,7 @@ export const scenarios = {
   startup,
   recovery,
   counts,
+  'gRPC counts': grpcCounts,
   shutdown,
   longevity,
 };
@@ -48,7 +50,7 @@ function variantsOf({ each, among, except = [], only }: Scenario, library: Libra
 }
 
 /** In the order in which they should start. */
-export const cells: readonly Cell[] = Object.entries(scenarios)
+export const allCells: readonly Cell[] = Object.entries(scenarios)
   .flatMap(([section, rows]) => rows.map((scenario) => ({ section, scenario })))
   .sort((a, b) => Number(b.scenario.isSlow ?? false) - Number(a.scenario.isSlow ?? false))
   .flatMap(({ section, scenario }) =>
@@ -59,3 +61,8 @@ export const cells: readonly Cell[] = Object.entries(scenarios)
       }),
     ),
   );
+
+/** The gate's cells. gRPC for the other languages is a large download and build, so `verify -- languages` runs those. */
+export const cells = allCells.filter(
+  ({ scenario, library }) => scenario.each !== 'grpcServers' || library === 'TypeScript',
+);

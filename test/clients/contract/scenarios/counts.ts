@@ -64,7 +64,7 @@ async function warmUpForSlowDisconnects(program: Program): Promise<void> {
 }
 
 /** Returns the outcomes since the last time. `slow` is the number of requests that took over a second. */
-function outcomesOf({ member }: Stage) {
+export function outcomesOf({ member }: Stage) {
   const { durations = [], ...rest } = member.takeOutcomes() ?? {};
   const from = (ms: number) => durations.slice(durationBucket(ms)).reduce((sum, count) => sum + count, 0);
   return { ...rest, timed: from(0), slow: from(1_024) };
