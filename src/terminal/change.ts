@@ -1,5 +1,5 @@
 import { randomUUID } from 'node:crypto';
-import { changeHeader, formatChangeHeader } from '../wire/change-header.js';
+import { changeHeader, formatChangeHeader } from '../base/change-header.js';
 import { describeCommit } from './files/git-commit.js';
 import type { Session } from './session.js';
 import type { Terminal } from './terminal.js';

@@ -1,11 +1,11 @@
 /** A command's connection to the cluster. */
 
 import type { Command } from 'commander';
+import { changeHeader, formatChangeHeader } from '../base/change-header.js';
 import { QuorateError } from '../base/errors.js';
 import type { Connection } from '../client/connection/connection.js';
 import { reasonOf } from '../client/errors.js';
 import { QuorateClient } from '../client/quorate-client.js';
-import { changeHeader, formatChangeHeader } from '../wire/change-header.js';
 import { type CallSettings, callSettings, type Format, printResult, type Servers } from './call.js';
 import { openConnection } from './connect/connect.js';
 import { consumerOfCommand } from './consumer-option.js';

@@ -1,7 +1,7 @@
 /** A typed client for /api/v1. The types come from the same route table that the server uses. */
 
+import { changeHeader, formatChangeHeader } from '../../base/change-header.js';
 import type { Reason } from '../../base/errors.js';
-import { changeHeader, formatChangeHeader } from '../../wire/change-header.js';
 import type { Failure } from '../../wire/http/common.js';
 import type { Input, Output, RouteName } from '../../wire/http/routes.js';
 import { Store } from './store.js';

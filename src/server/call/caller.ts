@@ -1,5 +1,6 @@
 import type { Socket } from 'node:net';
 import { tokenHash } from '../../base/auth/token-secret.js';
+import { changeHeader } from '../../base/change-header.js';
 import { isDenial, QuorateError } from '../../base/errors.js';
 import { ANONYMOUS, type Principal, UNKNOWN_CALLER } from '../../base/ids.js';
 import { wallNow } from '../../base/wall-clock.js';
@@ -17,7 +18,6 @@ import type { Metadata } from '../../net/grpc/call.js';
 import type { OutcomeCallback, RequestHandle } from '../../replica/types.js';
 import type { CommandQueue } from '../../replica/writes/command-queue.js';
 import { rejectUnlessRetry } from '../../replica/writes/quota-rejection.js';
-import { changeHeader } from '../../wire/change-header.js';
 import { parseBasicAuth, secretIn } from '../auth/authenticator.js';
 import { type Origin, originOf } from '../auth/origin.js';
 import type { Session } from '../auth/sessions.js';

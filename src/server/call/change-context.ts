@@ -1,9 +1,9 @@
 /** Adds what a request says about its change to the commands that it replicates. */
 import { hash, randomUUID } from 'node:crypto';
+import { parseChangeHeader } from '../../base/change-header.js';
 import { isCommit } from '../../base/documents/provenance.js';
 import { type Command, declarations, type SingleCommand } from '../../core/machine/commands/all.js';
 import type { ChangeContext } from '../../core/model/change-context.js';
-import { parseChangeHeader } from '../../wire/change-header.js';
 
 /** Txns and registrations are frequent, and no part of a larger change, so they do not pay for a context. */
 export function takesContext(command: Command): command is SingleCommand {

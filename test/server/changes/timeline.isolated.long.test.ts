@@ -2,7 +2,7 @@
 import { execFileSync } from 'node:child_process';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { present } from '../../../src/base/assert.js';
-import { changeHeader, formatChangeHeader } from '../../../src/wire/change-header.js';
+import { changeHeader, formatChangeHeader } from '../../../src/base/change-header.js';
 import type { Input } from '../../../src/wire/http/routes.js';
 import { WALL } from '../../core/machine/driver.js';
 import { inEmptyFolder, manifest, startSite, write } from '../../programs/apply/fixture.js';
