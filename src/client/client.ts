@@ -7,6 +7,7 @@ import { grpcJsTransport } from './connection/grpc-js-transport.js';
 import { tlsFromEnvironment, tlsVariables } from './connection/tls.js';
 import type { ConnectOptions, Tuning } from './options.js';
 import { QuorateClient } from './quorate-client.js';
+import { Service } from './service/service.js';
 import { warnAboutUsage } from './warnings.js';
 
 export { QuorateClient };
@@ -52,10 +53,10 @@ export function connect(
       connection.log,
       `connect() ignores "${misnamed}", and connects to ${connection.endpoints.origin.endpoints?.join(', ')}; use { endpoints }`,
     );
-  return new QuorateClient(connection);
+  return new QuorateClient(connection, Service);
 }
 
 /** Like connect(), but with custom timing parameters. @internal */
 export function connectWith(options: ConnectOptions, tuning: Partial<Tuning>): QuorateClient {
-  return new QuorateClient(new Connection(options, grpcJsTransport, tuning));
+  return new QuorateClient(new Connection(options, grpcJsTransport, tuning), Service);
 }

@@ -204,6 +204,9 @@ export type { RegistrySelection } from './registry/registry-watch.js';
 export type { ResolvedRouting, RetryPolicy, Routing } from './registry/routing.js';
 export type { BalancingPolicy, GuardSettings, ServiceInfo, ServiceSettings } from './registry/service.js';
 export type { ServiceSubscriber, ServiceSubscribers } from './registry/service-subscribers.js';
+export type { InstanceOptions } from './service/placement.js';
+export type { GrpcServer, ServeOptions } from './service/servers.js';
+export type { Service, ServiceOptions } from './service/service.js';
 export type { ReadyOptions } from './waiters.js';
 export type {
   ConfigChangesEvent,

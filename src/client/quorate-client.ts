@@ -14,6 +14,7 @@ import { type CloseOptions, exitOf } from './config/exit.js';
 import { SecretsClient } from './config/secrets.js';
 import type { Connection } from './connection/connection.js';
 import { RegistryClient } from './registry/registry.js';
+import type { Service, ServiceOptions } from './service/service.js';
 import { waitFor } from './waiters.js';
 
 /** A client for a Quorate cluster. Create it with `connect`, and call `close` when you are done. */
@@ -38,10 +39,17 @@ export class QuorateClient {
   readonly audit: AuditClient;
   /** The timeline of changes. */
   readonly changes: ChangesClient;
+  private hasService = false;
   private closing: Promise<void> | undefined;
 
-  /** @internal Created by `connect()`. */
-  constructor(private readonly connection: Connection) {
+  /**
+   * @internal Created by `connect()`.
+   * @param services It loads grpc-js, so the CLI leaves it out.
+   */
+  constructor(
+    private readonly connection: Connection,
+    private readonly services?: Pick<typeof Service, 'create'>,
+  ) {
     this.config = new ConfigClient(connection);
     this.registry = new RegistryClient(connection);
     this.cluster = new ClusterClient(connection);
@@ -52,6 +60,26 @@ export class QuorateClient {
     this.audit = new AuditClient(connection);
     this.auth = new AuthClient(connection);
     this.issuers = new IssuersClient(connection);
+  }
+
+  /**
+   * Makes this program an instance of a service, and fixes its identity, address and port. Await it before any binding,
+   * so that a restarted canary starts on the canary's value. A client has at most one service.
+   * @param name The service's full name. QUORATE_SERVICE and `quorate run --service` override it.
+   * @throws QuorateError INVALID_NAME, or INVALID_FIELD for an invalid variable
+   * @example
+   * const service = await quorate.service('prod/web');
+   * await service.serve(createServer((_, response) => response.end('hello')));
+   */
+  async service(name: string, options: ServiceOptions = {}): Promise<Service> {
+    if (!this.services) throw new Error('service() needs a client returned by connect()');
+    if (this.hasService)
+      throw new Error('this client already has a service; register further instances with registry.register()');
+    this.hasService = true;
+    return this.services.create(this, this.connection, name, options).catch((error: unknown) => {
+      this.hasService = false;
+      throw error;
+    });
   }
 
   /** Creates a writer that streams many small writes and acknowledges them in order. */

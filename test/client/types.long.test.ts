@@ -69,7 +69,12 @@ const examples = [
 ].map(([, member, top]) => `{\n${top ?? member?.replace(/^ +\* /gm, '')}}`);
 const examplePrelude = `
 import { connect, isUsable, type ConfigBinding, type QuorateClient, ServicePicker, type StandardSchema } from 'quorate';
+import { createServer } from 'node:http';
+import { Server } from '@grpc/grpc-js';
+import { serverInterceptor } from 'quorate/grpc';
 declare const quorate: QuorateClient;
+declare const service: import('quorate').Service;
+declare const app: { close(): Promise<void> };
 declare const settings: ConfigBinding<{ limit: number }>;
 declare const z: { number(): number; object<Shape>(shape: Shape): StandardSchema<unknown, Shape> };
 `;

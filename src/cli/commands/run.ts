@@ -101,9 +101,9 @@ export function runCommand(terminal: Terminal): Command {
     .addHelpText(
       'after',
       `
-The program receives its port in PORT, the cluster endpoints in QUORATE_ENDPOINTS and its instance name in
-QUORATE_INSTANCE. It is registered once its health checks pass or, without --check, once its port accepts
-connections.
+The program receives its port in PORT, the cluster endpoints in QUORATE_ENDPOINTS, its instance name in
+QUORATE_INSTANCE and its address in QUORATE_INSTANCE_ADDRESS. It is registered once its health checks pass or,
+without --check, once its port accepts connections.
 
 On SIGTERM or Ctrl-C, the instance is first drained (consumers confirm that they have stopped calling it) and
 deregistered. Only then does the program receive the signal. A second signal skips the wait. All later signals,
@@ -177,7 +177,11 @@ async function run(file: string, arguments_: string[], options: Options, self: C
     // The program gets this command's cluster and credentials below, and must not mix them with others.
     ...withoutConnectionVariables(terminal.environment),
     ...configuration.variables(),
-    ...(instance && { PORT: String(instance.port), QUORATE_INSTANCE: name }),
+    ...(instance && {
+      PORT: String(instance.port),
+      QUORATE_INSTANCE: name,
+      QUORATE_INSTANCE_ADDRESS: instance.address,
+    }),
     QUORATE_ENDPOINTS: endpoints.map((endpoint) => (tls ? `https://${endpoint}` : endpoint)).join(','),
     ...tlsEnvironment,
     ...credentials,

@@ -29,7 +29,8 @@ export class ConsumerIdentity {
   readonly counters = new Set<{ countAutomatically(request: CountedRequest): void }>();
   private isServer = false;
   private facts: ConsumerOptions | undefined;
-  private readonly isExplicit: boolean;
+  /** Where the identity comes from. Only one from a registration follows that registration's changes. */
+  private origin: 'option' | 'variable' | 'service' | 'registration';
   private registration: { readonly state: string } | undefined;
   private readonly registered = new Map<object, ConsumerInstance>();
   /** Created on first use, because loading `node:crypto` slows down the CLI's reads. */
@@ -40,7 +41,8 @@ export class ConsumerIdentity {
   constructor(given: ConnectOptions['consumer'], environment: NodeJS.ProcessEnv) {
     const variable = environment[consumerVariable];
     const explicit = given ?? (variable ? parseConsumer(variable, consumerVariable) : undefined);
-    this.isExplicit = explicit !== undefined;
+    if (explicit === undefined) this.origin = 'registration';
+    else this.origin = explicit === given ? 'option' : 'variable';
     this.facts = explicit === undefined || explicit === false ? undefined : checked(explicit, 'consumer');
   }
 
@@ -69,13 +71,27 @@ export class ConsumerIdentity {
       });
       this.notify('instances');
     }
-    if (this.isExplicit) return;
+    if (this.origin !== 'registration') return;
     if (!this.registration || this.registration.state === 'closed') this.registration = registration;
     if (this.registration !== registration) return;
     const facts = consumerOf(instance);
     if (JSON.stringify(facts) === JSON.stringify(this.facts)) return;
     this.facts = facts;
     this.notify('facts');
+  }
+
+  /**
+   * Identifies the consumer as an instance that is not registered yet, unless the `consumer` option has done so.
+   * @throws Error if documents are being watched already
+   */
+  identifyAs(instance: InstanceData): void {
+    if (this.origin === 'option') return;
+    if (this.counters.size > 0)
+      throw new Error(
+        'await service() before config.bind(), view() or watch(); otherwise a restarted canary starts on the stable version',
+      );
+    this.origin = 'service';
+    this.facts = consumerOf(instance);
   }
 
   /** Counts a request that middleware has seen. */

@@ -24,7 +24,7 @@ export { useClient } from './stores.js';
 export function serverInterceptor(client: QuorateClient): ServerInterceptor {
   if (typeof client?.config?.countServed !== 'function')
     throw invalidArgument('client', 'a client returned by connect()', client);
-  return countingInterceptor((request) => client.config.countServed(request));
+  return countingInterceptor(client.config);
 }
 
 /** The parts of the grpc-js module that `register` needs. */

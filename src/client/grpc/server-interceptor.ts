@@ -9,7 +9,7 @@ import {
 import { HangLimit } from '../config/hang-limit.js';
 import type { CountedRequest } from '../config/request-tally.js';
 
-type Count = (request: CountedRequest) => void;
+type Counter = { countServed(request: CountedRequest): void };
 type Method = ServerMethodDefinition<unknown, unknown>;
 type Listener = Parameters<ServerInterceptingCall['start']>[0];
 type Status = Parameters<ServerInterceptingCall['sendStatus']>[0];
@@ -34,10 +34,19 @@ const refusals: ReadonlySet<number> = new Set([
 /** A caller's timer starts before the server's, so its cancellation can arrive ahead of the deadline. */
 const deadlineShare = 0.9;
 
-export function countingInterceptor(count: Count): ServerInterceptor {
+/** Receives the unary calls while they are in progress. */
+interface OpenCalls {
+  add(call: object): void;
+  delete(call: object): void;
+}
+
+export function countingInterceptor(counter: Counter, open?: OpenCalls): ServerInterceptor {
   const limit = new HangLimit();
+  // `serve` adds an interceptor to a server that may already have one.
   return (method, call) =>
-    monitorPath.test(method.path) ? new ServerInterceptingCall(call) : new CountedCall(call, method, limit, count);
+    monitorPath.test(method.path) || (call instanceof CountedCall && call.counter === counter)
+      ? new ServerInterceptingCall(call)
+      : new CountedCall(call, method, limit, counter, open);
 }
 
 function outcomeOfCode(code: number): CountedRequest['outcome'] {
@@ -61,7 +70,8 @@ class CountedCall extends ServerInterceptingCall {
     call: ServerInterceptingCallInterface,
     private readonly method: Method,
     private readonly limit: HangLimit,
-    private readonly count: Count,
+    readonly counter: Counter,
+    private readonly open: OpenCalls | undefined,
   ) {
     super(call);
     this.isStream = method.requestStream || method.responseStream;
@@ -70,7 +80,10 @@ class CountedCall extends ServerInterceptingCall {
   override start(listener: Listener): void {
     super.start({
       onReceiveMetadata: (metadata) => {
-        if (!this.isStream) this.timer = setTimeout(() => this.onOverdue(), this.limit.ms).unref();
+        if (!this.isStream) {
+          this.timer = setTimeout(() => this.onOverdue(), this.limit.ms).unref();
+          this.open?.add(this);
+        }
         listener.onReceiveMetadata(metadata);
       },
       onReceiveMessage: (message) => {
@@ -87,6 +100,7 @@ class CountedCall extends ServerInterceptingCall {
       // grpc-js calls this at the end of every call, also after a status.
       onCancel: () => {
         if (this.end()) this.onEndWithoutStatus();
+        this.open?.delete(this);
         listener.onCancel();
       },
     });
@@ -111,7 +125,7 @@ class CountedCall extends ServerInterceptingCall {
     const isTimed = outcome === 'succeeded' && !this.isStream && this.state !== 'ended';
     const ms = isTimed ? performance.now() - this.arrivedAt : undefined;
     if (ms !== undefined) this.limit.learn(ms);
-    if (this.end()) this.count({ outcome, ms });
+    if (this.end()) this.counter.countServed({ outcome, ms });
     super.sendStatus(result);
   }
 
@@ -127,14 +141,15 @@ class CountedCall extends ServerInterceptingCall {
     if (this.hasResponded) return;
     if (this.isReading) return void this.timer?.refresh();
     this.state = 'hung';
-    this.count({ outcome: 'hung' });
+    this.counter.countServed({ outcome: 'hung' });
   }
 
   private onEndWithoutStatus(): void {
     const ms = performance.now() - this.arrivedAt;
-    if (this.hasResponded) this.count({ outcome: this.hasInvalidResponse() ? 'failed' : 'succeeded' });
+    if (this.hasResponded) this.counter.countServed({ outcome: this.hasInvalidResponse() ? 'failed' : 'succeeded' });
     else if (this.isStream || this.isReading) return;
-    else if (ms >= deadlineShare * this.timeoutMs || this.limit.noteDisconnect(ms)) this.count({ outcome: 'hung' });
+    else if (ms >= deadlineShare * this.timeoutMs || this.limit.noteDisconnect(ms))
+      this.counter.countServed({ outcome: 'hung' });
   }
 
   /** If a response cannot be serialized, grpc-js sends INTERNAL without passing it through the interceptors. */

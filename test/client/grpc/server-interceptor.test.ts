@@ -32,7 +32,9 @@ async function start(...others: ServerInterceptor[]) {
     seen.started++;
     return new ServerInterceptingCall(call, { start: (next) => next({ onCancel: () => void seen.ended++ }) });
   };
-  const server = new Server({ interceptors: [countingInterceptor((each) => counted.push(each)), observer, ...others] });
+  const server = new Server({
+    interceptors: [countingInterceptor({ countServed: (each) => counted.push(each) }), observer, ...others],
+  });
   const unary = ({ request }: { request: string }, done: sendUnaryData<string>) => {
     if (request === 'throw') throw new Error('broken');
     if (request === 'wait') waiting.push(done);

@@ -25,6 +25,7 @@ const view = (q: QuorateClient) => q.config.view({ namespace: 'p' });
 const binding = (q: QuorateClient) => q.config.bind('p', '', z.unknown());
 const picker = (q: QuorateClient) => new ServicePicker(q.registry, { namespace: 'p' });
 const registration = (q: QuorateClient) => q.registry.register(instance, { retryInBackground: true, timeoutMs: 0 });
+const service = (q: QuorateClient) => q.service('p/s', { address: '127.0.0.1', port: 1, graceMs: 5_000 });
 
 function written(q: QuorateClient) {
   const bulk = q.bulk();
@@ -196,11 +197,16 @@ export const waits: Readonly<Record<string, Wait>> = {
     start: (q, o) => q.registry.register(instance, { ...o, retryInBackground: true, timeoutMs: 5_000 }),
     alone: 'resolves',
   },
+  'Service.start': {
+    start: async (q, o) => (await service(q)).start(undefined, { ...o, timeoutMs: 5_000 }),
+    alone: 'resolves',
+  },
+  'Service.stop': closes(async (q, o) => (await service(q)).stop(() => new Promise(() => {}), o)),
   'Registration.close': closes(async (q, o) => (await registration(q)).close(o)),
   'QuorateClient.close': closes((q, o) => registration(q).then(() => q.close(o))),
 };
 
-/** The methods that return at once. A watch's `next` is covered by the methods that create one. */
+/** The methods that return at once. A watch's `next` is covered by the methods that create one, and `serve` by `start`. */
 export const immediate = [
   'BulkWriter.close',
   'ConfigBinding.close',
@@ -211,6 +217,8 @@ export const immediate = [
   'LiveView.close',
   'LiveView.onChange',
   'QuorateClient.bulk',
+  'QuorateClient.service',
+  'Service.serve',
   'ServicePicker.close',
   'Watch.close',
   'Watch.next',

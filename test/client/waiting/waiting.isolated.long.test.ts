@@ -80,7 +80,7 @@ test('the table has every public method', () => {
   );
   const expected = methods.filter((name) => !/^ConfigDocument\.|\.constructor$/.test(name));
   const listed = [...Object.keys(waits).filter((name) => !name.includes(' ')), ...immediate];
-  expect(listed.sort()).toEqual(expected.sort());
+  expect(listed.sort()).toEqual([...new Set(expected)].sort());
 });
 
 describe.each(Object.entries(clusters))('with %s', (_, start) => {

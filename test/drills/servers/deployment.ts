@@ -6,12 +6,14 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { onTestFinished } from 'vitest';
 import { present } from '../../../src/base/assert.js';
 import { ProcessTree } from '../../../src/base/system/process-tree.js';
+import { useClient } from '../../../src/client/grpc/index.js';
 import type { QuorateClient } from '../../../src/client/index.js';
 import { freePort, until } from '../../../src/testing/index.js';
 import type { Greeter } from '../../clients/greeter.js';
 import { collect, hasEnded, launch, runOrThrow } from '../../compat/processes.js';
 import type { TestCluster } from '../../support/cluster.js';
 import { httpGet } from '../../support/http-get.js';
+import { GreeterChannel, greetOnce } from './greeter-channel.js';
 import { type Place, type Recipe, waitCommand } from './recipe.js';
 
 export interface Surroundings {
@@ -70,7 +72,8 @@ export class Deployment {
     this.places = ports.map((port) => ({ service: `demo/${this.name}`, id: `127.0.0.1-${port}`, port }));
     await this.startMissing();
     for (const place of this.places) this.loops.push(this.repeat(() => this.observe(place)));
-    for (const caller of callers) this.loops.push(this.repeat(() => this.call(caller)));
+    if (this.recipe.isGrpc) this.loops.push(this.callOverGrpc());
+    else for (const caller of callers) this.loops.push(this.repeat(() => this.call(caller)));
   }
 
   /** Starts the instances that are not running, as a supervisor would, and waits until they are usable. */
@@ -101,6 +104,7 @@ export class Deployment {
   }
 
   get(place: Place, route: string): Promise<string> {
+    if (this.recipe.isGrpc) return greetOnce(place.port, route);
     return httpGet(`http://127.0.0.1:${place.port}/${route}`);
   }
 
@@ -165,6 +169,14 @@ export class Deployment {
       if (!(await response)) throw new Error(`the caller logged: ${endOfLog(caller.log())}`);
     });
     await response;
+  }
+
+  /** Several callers share one channel, so that calls are in flight when a server closes its connection. */
+  private async callOverGrpc(): Promise<void> {
+    useClient(this.around.admin);
+    const channel = new GreeterChannel(`quorate:///demo/${this.name}`);
+    await Promise.all([1, 2, 3, 4].map(() => this.repeat(() => this.count(() => channel.greet('')))));
+    channel.close();
   }
 
   private async repeat(step: () => Promise<void>): Promise<void> {

@@ -25,6 +25,8 @@ export interface Recipe extends Row {
   readonly stop?: { readonly signal: NodeJS.Signals; readonly isForAll: boolean };
   /** It runs as process 1 of a PID namespace, as in a container without an init process. */
   readonly isProcess1?: boolean;
+  /** It serves `faults/greeter.proto` instead of HTTP. */
+  readonly isGrpc?: boolean;
   /** Returns the document that has this message. The default is JSON. */
   content?(message: string): string;
   /** Shell commands that each replace the application while its server keeps running. They precede the restart. */
