@@ -14,7 +14,9 @@ import { waitFor } from '../waiters.js';
 
 /** The fields of an instance that a program can set. */
 export type InstanceOptions = Input<
-  Partial<Pick<InstanceData, 'id' | 'address' | 'port' | 'zone' | 'version' | 'weight' | 'metadata' | 'checks' | 'ports'>>
+  Partial<
+    Pick<InstanceData, 'id' | 'address' | 'port' | 'zone' | 'version' | 'weight' | 'metadata' | 'checks' | 'ports'>
+  >
 >;
 
 export interface Placement {
