@@ -10,6 +10,7 @@ import { Fact } from '../ui/layout.js';
 import { Notice, WriteFailure } from '../ui/notice.js';
 import { TextField } from '../ui/text-field.js';
 import { WriteDialog } from '../ui/write-dialog.js';
+import { WriteFields } from '../ui/write-form.js';
 import { PairsField, pairsOf } from './pairs-field.js';
 
 interface Props {
@@ -100,7 +101,14 @@ export function TestIssuer({ issuer: { name }, onClose }: Props) {
   );
   return (
     <Dialog title={`Test issuer ${name}`} onClose={onClose} onSubmit={test} actions={actions}>
-      <TextField label="JWT" hint="Optional. Without one, only the keys are refreshed." value={jwt} onChange={setJwt} />
+      <WriteFields of={write}>
+        <TextField
+          label="JWT"
+          hint="Optional. Without one, only the keys are refreshed."
+          value={jwt}
+          onChange={setJwt}
+        />
+      </WriteFields>
       {result?.issuer.error && (
         <Notice tone="warn" title="The keys cannot be refreshed">
           {result.issuer.error}

@@ -8,6 +8,7 @@ import { Dialog } from '../ui/dialog.js';
 import { WriteFailure } from '../ui/notice.js';
 import { TextField } from '../ui/text-field.js';
 import { WriteDialog } from '../ui/write-dialog.js';
+import { LeaveButton, lockReason, WriteButton, WriteFields } from '../ui/write-form.js';
 import { GrantFields, GrantList } from './grant-fields.js';
 import { grantsProblem, grantText, newGrant } from './grants.js';
 
@@ -56,45 +57,48 @@ export function RoleDialog(props: Props) {
       await api('POST /roles/{role}/grants', { role, grants: [grantText(grant)], requestId });
       setGrant({ permission: grant.permission, names: '' });
     });
-  const revoke = (text: string) =>
-    write.run(async (requestId) => {
-      await api('DELETE /roles/{role}/grants', { role, grants: [text], requestId });
-      // The focused button is about to disappear.
-      document.querySelector<HTMLElement>('dialog select')?.focus();
-    });
+  const revoke = (text: string) => {
+    // The focused button is about to disappear.
+    document.querySelector<HTMLElement>('dialog select')?.focus();
+    write.run((requestId) => api('DELETE /roles/{role}/grants', { role, grants: [text], requestId }));
+  };
   const actions = (
     <>
       <Button
         kind="harm"
         writes
-        disabled={exists ? needed : 'The role has no grants yet'}
+        disabled={lockReason(write) ?? (exists ? needed : 'The role has no grants yet')}
         onClick={() => setDeleting(true)}
       >
         Delete
       </Button>
-      <Button onClick={onClose}>Close</Button>
-      <Button kind="main" submit writes disabled={grantsProblem([grant])} busy={write.busy && 'Saving…'}>
+      <LeaveButton of={write} onClick={onClose}>
+        Close
+      </LeaveButton>
+      <WriteButton of={write} submit disabled={grantsProblem([grant])} busy="Saving…">
         Add grant
-      </Button>
+      </WriteButton>
     </>
   );
   return (
-    <Dialog title={`Role ${role}`} onClose={onClose} onSubmit={add} actions={actions}>
+    <Dialog title={`Role ${role}`} onClose={onClose} onSubmit={add} busy={write.busy} actions={actions}>
       <p class="breaks">
         Changes apply immediately to {builtInRoles.get(role) ?? (list(users) || 'its users; it has none yet')}.
       </p>
-      <GrantFields grant={grant} onChange={setGrant} />
-      <fieldset class="roles field">
-        <legend class="label">{count(grants.length, 'grant')}</legend>
-        {grants.map((text) => (
-          <div key={text}>
-            <span class="mono breaks">{text}</span>
-            <Button writes disabled={text === 'admin' && needed} onClick={() => revoke(text)}>
-              Revoke <span class="hidden">{text}</span>
-            </Button>
-          </div>
-        ))}
-      </fieldset>
+      <WriteFields of={write}>
+        <GrantFields grant={grant} onChange={setGrant} />
+        <fieldset class="roles field">
+          <legend class="label">{count(grants.length, 'grant')}</legend>
+          {grants.map((text) => (
+            <div key={text}>
+              <span class="mono breaks">{text}</span>
+              <Button writes disabled={text === 'admin' && needed} onClick={() => revoke(text)}>
+                Revoke <span class="hidden">{text}</span>
+              </Button>
+            </div>
+          ))}
+        </fieldset>
+      </WriteFields>
       <WriteFailure whether="the role was changed" of={write} />
     </Dialog>
   );

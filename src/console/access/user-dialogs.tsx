@@ -9,6 +9,7 @@ import { Fact } from '../ui/layout.js';
 import { WriteFailure } from '../ui/notice.js';
 import { TextField } from '../ui/text-field.js';
 import { WriteDialog } from '../ui/write-dialog.js';
+import { LeaveButton, lockReason, WriteButton, WriteFields } from '../ui/write-form.js';
 import { type LastAdmin, neededReason } from './accounts.js';
 
 interface Props {
@@ -75,35 +76,39 @@ export function UserDialog({
     write.run((requestId) => api('PUT /users/{user}/password', { user, password, requestId }).then(onClose));
   const actions = (
     <>
-      <Button kind="harm" writes disabled={neededReason(last)} onClick={() => setDeleting(true)}>
+      <Button kind="harm" writes disabled={lockReason(write) ?? neededReason(last)} onClick={() => setDeleting(true)}>
         Delete
       </Button>
-      <Button onClick={onClose}>Close</Button>
-      <Button kind="main" submit writes disabled={!password && 'Enter a new password'} busy={write.busy && 'Saving…'}>
+      <LeaveButton of={write} onClick={onClose}>
+        Close
+      </LeaveButton>
+      <WriteButton of={write} submit disabled={!password && 'Enter a new password'} busy="Saving…">
         Set password
-      </Button>
+      </WriteButton>
     </>
   );
   return (
-    <Dialog title={`User ${user}`} onClose={onClose} onSubmit={submit} actions={actions}>
-      <TextField
-        label="New password"
-        autocomplete="new-password"
-        hint={`Changing it ends all of ${user}'s sessions.`}
-        value={password}
-        onChange={setPassword}
-      />
-      <fieldset class="roles field">
-        <legend class="label">Roles: {list(own) || 'none'}</legend>
-        {roles.map((role) => (
-          <div key={role.name}>
-            <RoleText of={role} />
-            <Button writes disabled={neededReason(last, role.name)} onClick={() => turn(role.name)}>
-              {own.includes(role.name) ? 'Revoke' : 'Grant'} <span class="hidden">{role.name}</span>
-            </Button>
-          </div>
-        ))}
-      </fieldset>
+    <Dialog title={`User ${user}`} onClose={onClose} onSubmit={submit} busy={write.busy} actions={actions}>
+      <WriteFields of={write}>
+        <TextField
+          label="New password"
+          autocomplete="new-password"
+          hint={`Changing it ends all of ${user}'s sessions.`}
+          value={password}
+          onChange={setPassword}
+        />
+        <fieldset class="roles field">
+          <legend class="label">Roles: {list(own) || 'none'}</legend>
+          {roles.map((role) => (
+            <div key={role.name}>
+              <RoleText of={role} />
+              <Button writes disabled={neededReason(last, role.name)} onClick={() => turn(role.name)}>
+                {own.includes(role.name) ? 'Revoke' : 'Grant'} <span class="hidden">{role.name}</span>
+              </Button>
+            </div>
+          ))}
+        </fieldset>
+      </WriteFields>
       {last && (
         <p class="hint">
           {neededReason(last)}. To change that, first give the role root to another user with a password.

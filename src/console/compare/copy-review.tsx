@@ -14,8 +14,8 @@ import { useAuthor } from '../documents/permissions.js';
 import type { Plan } from '../documents/plan.js';
 import { navigate } from '../frame/router.js';
 import { count, list, sentence } from '../text/words.js';
-import { Button } from '../ui/button.js';
 import { Notice, WriteFailure } from '../ui/notice.js';
+import { LeaveButton, WriteButton, WriteFields } from '../ui/write-form.js';
 import { useAddedReferences } from './added-references.js';
 import { ComparedEntry } from './compared-entry.js';
 import { changesEither, type Direction } from './use-comparison.js';
@@ -72,7 +72,6 @@ export function CopyReview({ direction, documents, onClose }: Props) {
       else onClose(documents.length);
     });
   };
-  const blocked = write.error?.outcomeUnknown ? 'The copy may already be applied: use Retry' : rejection?.message;
   return (
     <>
       <div class="title">
@@ -89,9 +88,11 @@ export function CopyReview({ direction, documents, onClose }: Props) {
       )}
       <MergeWarnings merged={merged} />
       <form class="review" onSubmit={submit}>
-        <Comment value={comment} onChange={setComment} placeholder={`copied from ${source}`} />
-        {delivery.fields}
-        {references.fields}
+        <WriteFields of={write}>
+          <Comment value={comment} onChange={setComment} placeholder={`copied from ${source}`} />
+          {delivery.fields}
+          {references.fields}
+        </WriteFields>
         {rejection && !write.error && !write.busy && (
           <Notice tone="bad" title="These documents cannot be copied" reason={rejection.reason}>
             {sentence(rejection.message)}
@@ -99,16 +100,17 @@ export function CopyReview({ direction, documents, onClose }: Props) {
         )}
         <WriteFailure whether={words.whether} of={write} />
         <div class="actions field">
-          <Button
-            kind="main"
+          <WriteButton
+            of={write}
             submit
-            writes
-            busy={write.busy && words.busy}
-            disabled={blocked ?? delivery.problem ?? references.problem}
+            busy={words.busy}
+            disabled={rejection?.message ?? delivery.problem ?? references.problem}
           >
             {words.button}
-          </Button>
-          <Button onClick={() => onClose(0)}>Back to comparison</Button>
+          </WriteButton>
+          <LeaveButton of={write} onClick={() => onClose(0)}>
+            Back to comparison
+          </LeaveButton>
         </div>
       </form>
     </>

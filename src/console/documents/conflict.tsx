@@ -45,7 +45,7 @@ export function Conflict({ draft, newest, reason }: { draft: Draft; newest: Vers
   );
   return (
     <>
-      <Notice tone="warn" title={conflictTitle(newest)} reason={reason} actions={actions}>
+      <Notice reveal tone="warn" title={conflictTitle(newest)} reason={reason} actions={actions}>
         Your changes were not published. {describeMerge(both, other)}
       </Notice>
       {mergesCleanly ? (

@@ -1,12 +1,11 @@
 import type { ComponentChildren } from 'preact';
 import type { DocumentChange } from '../../wire/http/documents.js';
 import { api } from '../data/api.js';
-import { href } from '../frame/router.js';
 import { usePoliciesOf, useSettings } from '../rules/use-rules.js';
 import { count } from '../text/words.js';
 import { useForceOptions } from './force-options.js';
 import { useKeepTemporary } from './keep-temporary.js';
-import { documentHref, proposalHref, releaseHref } from './names.js';
+import { proposalHref, releaseHref } from './names.js';
 import { useAuthor } from './permissions.js';
 import { defaultPlan, type Plan, planProblems, rolloutOf, timesOf } from './plan.js';
 import { PlanFields } from './plan-fields.js';
@@ -24,8 +23,8 @@ export interface Delivery {
   readonly problem: string | undefined;
   /** The UI labels for a canary release or proposal. Undefined if the change is published immediately. */
   readonly labels: { button: string; busy: string; whether: string; outlook: string } | undefined;
-  /** Submits the changes as one, and returns the URL that shows the result. */
-  send(changes: DocumentChange[], comment: string, requestId: string): Promise<string>;
+  /** Submits the changes as one, and returns the URL of the proposal or release, if it creates one. */
+  send(changes: DocumentChange[], comment: string, requestId: string): Promise<string | undefined>;
 }
 
 /**
@@ -76,10 +75,7 @@ export function useDelivery(documents: Documents, chosen: Plan | undefined, onCh
       if (rollout)
         return releaseHref((await api('POST /releases/{namespace}', { ...common, ...rollout, replace })).release);
       await api('POST /documents/{namespace}', { ...common, replace });
-      const [first, second] = changes;
-      return first && !second
-        ? documentHref({ namespace, key: first.key }, { view: 'history' })
-        : href(['config', namespace]);
+      return undefined;
     });
   return { ...form, send };
 }

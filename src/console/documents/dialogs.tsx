@@ -60,15 +60,19 @@ export function ChangeDialog({
   const [plan, setPlan] = useState<Plan>();
   const delivery = useDelivery({ namespace: name.namespace, keys: [name.key] }, plan, setPlan);
   const { outlook, ...words } = delivery.labels ?? props.words;
+  const send = async (requestId: string) => {
+    const from = location.pathname;
+    const created = await delivery.send([{ key: name.key, ...change }], comment, requestId);
+    if (!created) navigateIfStillOn(name, documentHref(name, { view: 'history' }));
+    else if (location.pathname === from) navigate(created);
+  };
   return (
     <WriteDialog
       {...words}
       title={props.title}
       harms={change.delete}
       disabled={props.problem ?? delivery.problem}
-      send={async (requestId) =>
-        navigateIfStillOn(name, await delivery.send([{ key: name.key, ...change }], comment, requestId))
-      }
+      send={send}
       onClose={props.onClose}
     >
       <p>

@@ -2,15 +2,15 @@
 import { useLayoutEffect, useState } from 'preact/hooks';
 import type { DocumentSummary } from '../../wire/http/documents.js';
 import { useWrite } from '../data/use-write.js';
-import { navigate, pageLocation } from '../frame/router.js';
+import { href, navigate, pageLocation } from '../frame/router.js';
 import { compare, count } from '../text/words.js';
-import { Button } from '../ui/button.js';
 import { Checkbox } from '../ui/checkbox.js';
 import { Empty } from '../ui/empty.js';
 import { useParameter } from '../ui/filters.js';
 import { Head } from '../ui/layout.js';
 import { WriteFailure } from '../ui/notice.js';
 import { State } from '../ui/state.js';
+import { WriteButton, WriteFields } from '../ui/write-form.js';
 import { Comment } from './comment.js';
 import { noContent, secretContent } from './content.js';
 import { useDelivery } from './delivery.js';
@@ -60,9 +60,8 @@ function Drafts({ namespace, documents, drafts }: Props & { drafts: readonly Dra
   const delivery = useDelivery({ namespace, keys }, plan, setPlan);
   const write = useWrite();
   // The event stream may report this view's own write before the response arrives, or instead of it.
-  const isSettled = !write.busy && !write.error?.outcomeUnknown;
   const isOutdated = ({ name, base }: Draft) =>
-    isSettled &&
+    !write.locked &&
     documents !== undefined &&
     conditionOf(base) !== conditionOf(documents.find((each) => each.namespace === namespace && each.key === name.key));
   const blocked = keys.find((key) => problems.get(key));
@@ -78,43 +77,52 @@ function Drafts({ namespace, documents, drafts }: Props & { drafts: readonly Dra
     const from = pageLocation.value;
     write.run(async (requestId) => {
       const next = await delivery.send(changes, comment, requestId);
-      if (pageLocation.value === from) navigate(next, { replace: true });
+      if (pageLocation.value === from) navigate(next ?? publishedHref(namespace, keys), { replace: true });
       for (const draft of chosen) dropDraft(draft);
     });
   };
   const disabled =
-    (write.error?.outcomeUnknown && 'The changes may already be published: use Retry') ||
     (keys.length === 0 && 'Select at least one document') ||
     (blocked && `${blocked}: ${problems.get(blocked)}`) ||
     delivery.problem;
   return (
     <>
-      {drafts.map((draft) => {
-        const { key } = draft.name;
-        return (
-          <Entry
-            key={key}
-            draft={draft}
-            isChosen={keys.includes(key)}
-            isOutdated={isOutdated(draft)}
-            onChoose={(on) => setExcluded(on ? excluded.filter((each) => each !== key) : [...excluded, key])}
-            onProblem={(problem) => setProblems((known) => new Map(known).set(key, problem))}
-          />
-        );
-      })}
+      <WriteFields of={write}>
+        {drafts.map((draft) => {
+          const { key } = draft.name;
+          return (
+            <Entry
+              key={key}
+              draft={draft}
+              isChosen={keys.includes(key)}
+              isOutdated={isOutdated(draft)}
+              onChoose={(on) => setExcluded(on ? excluded.filter((each) => each !== key) : [...excluded, key])}
+              onProblem={(problem) => setProblems((known) => new Map(known).set(key, problem))}
+            />
+          );
+        })}
+      </WriteFields>
       <form class="review" onSubmit={submit}>
-        <Comment value={comment} onChange={setComment} />
-        {keys.length > 0 && delivery.fields}
+        <WriteFields of={write}>
+          <Comment value={comment} onChange={setComment} />
+          {keys.length > 0 && delivery.fields}
+        </WriteFields>
         <WriteFailure whether={words.whether} of={write} />
         <div class="actions field">
-          <Button kind="main" submit writes busy={write.busy && words.busy} disabled={disabled}>
+          <WriteButton of={write} submit busy={words.busy} disabled={disabled}>
             {words.button}
-          </Button>
+          </WriteButton>
           {keys.length > 0 && <span class="quiet">{words.outlook}</span>}
         </div>
       </form>
     </>
   );
+}
+
+function publishedHref(namespace: string, [key, ...others]: readonly string[]): string {
+  return key && others.length === 0
+    ? documentHref({ namespace, key }, { view: 'history' })
+    : href(['config', namespace]);
 }
 
 interface EntryProps {

@@ -2,6 +2,8 @@
  * Unpublished edits. They survive navigation and session expiry, but not closing the tab. Nothing is written to browser
  * storage, because configuration may contain secrets.
  */
+
+import { setLeaveWarning } from '../data/leave-warning.js';
 import { useSession } from '../data/session.js';
 import { Store, useStore } from '../data/store.js';
 import { hexOf } from '../text/bytes.js';
@@ -27,12 +29,7 @@ export interface Draft {
 }
 
 export const drafts = new Store<readonly Draft[]>([]);
-
-const askBeforeLeaving = (event: Event) => event.preventDefault();
-drafts.subscribe(({ length }) => {
-  if (length > 0) addEventListener('beforeunload', askBeforeLeaving);
-  else removeEventListener('beforeunload', askBeforeLeaving);
-});
+drafts.subscribe(({ length }) => setLeaveWarning(drafts, length > 0));
 
 export function useDrafts(): Draft[] {
   const { user } = useSession();

@@ -4,7 +4,7 @@ import type { Subscribers } from '../../wire/http/subscribers.js';
 import { useWrite } from '../data/use-write.js';
 import { hrefWith, navigate, pageLocation, setQuery } from '../frame/router.js';
 import { useParameter } from '../ui/filters.js';
-import { Notice } from '../ui/notice.js';
+import { Notice, WriteFailure } from '../ui/notice.js';
 import { Conflict, conflictTitle } from './conflict.js';
 import { useDelivery } from './delivery.js';
 import { changeOf, type Draft, dropDraft, isPublishedAs, keepDraft, useDraft } from './drafts.js';
@@ -43,8 +43,8 @@ export function Editing({ name, versions: { newest: whole, kept, next }, subscri
     if (isPublished && newer) finish(draft);
     else if (isPublished && inReview) setQuery({ view: undefined });
   }, [isPublished, inReview]);
-  // Clear the error when the content or base changes, because it no longer applies.
-  useLayoutEffect(write.clear, [draft.content, draft.base]);
+  // Clear the error when the draft changes, because Retry would send the earlier one.
+  useLayoutEffect(write.clear, [draft.content, draft.base, draft.secret]);
 
   const publish = () =>
     write.run(async (requestId) =>
@@ -52,7 +52,8 @@ export function Editing({ name, versions: { newest: whole, kept, next }, subscri
     );
 
   if (!mayPublish) return <Reader name={name} version={whole} />;
-  if (!inReview)
+  // The browser's Back button must not open the editor while the text is being published.
+  if (!inReview && !write.busy)
     return (
       <>
         {newer && (
@@ -60,11 +61,11 @@ export function Editing({ name, versions: { newest: whole, kept, next }, subscri
             Your edits are preserved. <a href={hrefWith({ view: 'review' })}>Compare changes</a>
           </Notice>
         )}
+        {!newer && <WriteFailure whether="the change was submitted" of={write} />}
         <Editor draft={draft} verdict={verdict} />
       </>
     );
-  if (newer && !write.busy && !write.error?.outcomeUnknown)
-    return <Conflict draft={draft} newest={newer} reason={write.error?.reason} />;
+  if (newer && !write.locked) return <Conflict draft={draft} newest={newer} reason={write.error?.reason} />;
   return (
     <Review
       draft={draft}

@@ -38,7 +38,7 @@ export function Editor({ draft, verdict }: { draft: Draft; verdict: Validation |
   const changed = content.text && edits.length > 0 ? `${count(changedLines(edits), 'line')} changed, ` : '';
   return (
     <>
-      {fileProblem && <Notice tone="bad" title="Cannot load the file">{`${fileProblem}.`}</Notice>}
+      {fileProblem && <Notice reveal tone="bad" title="Cannot load the file">{`${fileProblem}.`}</Notice>}
       {before.hidden && (
         <p class="lead">This is a secret, so the console never reads its value. The text you enter replaces it.</p>
       )}

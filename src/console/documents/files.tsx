@@ -25,6 +25,7 @@ export function LoadFile(props: {
   onLoad: (content: Content) => void;
   onProblem: (problem: string) => void;
   check?: typeof sizeProblem;
+  disabled?: string | undefined;
 }) {
   const input = useRef<HTMLInputElement>(null);
   const load = ({ currentTarget: chooser }: { currentTarget: HTMLInputElement }) => {
@@ -43,7 +44,7 @@ export function LoadFile(props: {
   return (
     <>
       <input ref={input} type="file" hidden onChange={load} />
-      <Button kind="bare" onClick={() => input.current?.click()}>
+      <Button kind="bare" disabled={props.disabled} onClick={() => input.current?.click()}>
         Load from file
       </Button>
     </>

@@ -3,8 +3,8 @@ import type { Subscribers } from '../../wire/http/subscribers.js';
 import type { Write } from '../data/use-write.js';
 import { hrefWith } from '../frame/router.js';
 import { count, list } from '../text/words.js';
-import { Button } from '../ui/button.js';
 import { Notice, WriteFailure } from '../ui/notice.js';
+import { WriteButton, WriteFields } from '../ui/write-form.js';
 import { Comment } from './comment.js';
 import { noContent, secretContent } from './content.js';
 import { type Delivery, publishLabels } from './delivery.js';
@@ -67,8 +67,10 @@ export function Review({ draft, version, delivery, verdict, subscribers, write, 
         </p>
       )}
       <form class="review" onSubmit={submit}>
-        <Comment inputRef={comment} value={draft.comment} onChange={(comment) => keepDraft({ ...draft, comment })} />
-        {delivery.fields}
+        <WriteFields of={write}>
+          <Comment inputRef={comment} value={draft.comment} onChange={(comment) => keepDraft({ ...draft, comment })} />
+          {delivery.fields}
+        </WriteFields>
         {mistake && !write.error && (
           <Notice tone="bad" title="This change cannot be published" reason={refusal?.reason}>
             {mistake}
@@ -76,22 +78,19 @@ export function Review({ draft, version, delivery, verdict, subscribers, write, 
         )}
         <WriteFailure whether={words.whether} of={write} />
         <div class="actions field">
-          <Button
-            kind="main"
+          <WriteButton
+            of={write}
             submit
-            writes
-            busy={write.busy && words.busy}
-            disabled={
-              write.error?.outcomeUnknown
-                ? 'The change may already be published: use Retry'
-                : (blockingReason(verdict) ?? mistake ?? delivery.problem)
-            }
+            busy={words.busy}
+            disabled={blockingReason(verdict) ?? mistake ?? delivery.problem}
           >
             {words.button}
-          </Button>
-          <a class="button" href={hrefWith({ view: undefined })}>
-            Back to editor
-          </a>
+          </WriteButton>
+          {!write.busy && (
+            <a class="button" href={hrefWith({ view: undefined })}>
+              Back to editor
+            </a>
+          )}
         </div>
       </form>
     </>

@@ -2,6 +2,7 @@ import { useState } from 'preact/hooks';
 import type { KeyDetails } from '../../wire/http/keys.js';
 import { ApiError, api } from '../data/api.js';
 import { useLive } from '../data/use-live.js';
+import type { Checkpoint } from '../data/use-write.js';
 import { setQuery } from '../frame/router.js';
 import { readable } from '../text/bytes.js';
 import { count } from '../text/words.js';
@@ -46,7 +47,7 @@ export function DeletePrefix({ prefix, onClose }: { prefix: string; onClose: () 
       harms
       disabled={keys === undefined ? 'The keys have not been counted' : keys === 0 ? 'No key to delete' : unconfirmed}
       whether="all keys were deleted"
-      send={(requestId) => deleteAll(prefix, requestId)}
+      send={(requestId, checkpoint) => deleteAll(prefix, requestId, checkpoint)}
       onClose={onClose}
     >
       <p>
@@ -59,16 +60,17 @@ export function DeletePrefix({ prefix, onClose }: { prefix: string; onClose: () 
   );
 }
 
-async function deleteAll(prefix: string, requestId: string): Promise<void> {
+async function deleteAll(prefix: string, requestId: string, checkpoint: Checkpoint): Promise<void> {
   let deleted = 0;
   try {
     for (let batch = 1, more = true; more; batch++) {
+      if (batch > 1) checkpoint(batch - 1, `Deleted ${count(deleted, 'key')}`);
       const result = await api('DELETE /keys', { prefix, requestId: `${requestId}-${batch}` });
       deleted += result.deleted;
       more = result.more;
     }
   } catch (thrown) {
-    if (deleted > 0) ApiError.of(thrown).progress = `Only ${count(deleted, 'key')} could be deleted`;
+    if (deleted > 0 && thrown instanceof ApiError) thrown.progress = `Only ${count(deleted, 'key')} could be deleted`;
     throw thrown;
   }
 }

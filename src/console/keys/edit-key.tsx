@@ -11,6 +11,7 @@ import { Button } from '../ui/button.js';
 import { Head } from '../ui/layout.js';
 import { Loading } from '../ui/loading.js';
 import { Notice, ReadFailure, WriteFailure } from '../ui/notice.js';
+import { LeaveButton, WriteButton } from '../ui/write-form.js';
 import { conflictTitle, KeyConflict } from './key-conflict.js';
 import { draftOf, type KeyBase, type KeyDraft, useKeyDraft } from './key-drafts.js';
 import { keyQuery } from './key-query.js';
@@ -79,7 +80,11 @@ function Form({ of, newest, details }: { of: Bytes; newest: KeyBase; details: Ke
     });
   const failure =
     write.error?.reason === 'REVISION_MISMATCH' ? (
-      !isOutdated && <Notice tone="warn">The key was rewritten just before your change. Save again.</Notice>
+      !isOutdated && (
+        <Notice reveal tone="warn">
+          The key was rewritten just before your change. Save again.
+        </Notice>
+      )
     ) : (
       <WriteFailure whether="the value was saved" of={write} />
     );
@@ -97,7 +102,7 @@ function Form({ of, newest, details }: { of: Bytes; newest: KeyBase; details: Ke
           draft={draft}
           newest={newest}
           writer={writer}
-          isSaving={write.busy}
+          write={write}
           onSave={save}
           onEdit={rebase}
           onDiscard={close}
@@ -108,22 +113,23 @@ function Form({ of, newest, details }: { of: Bytes; newest: KeyBase; details: Ke
   const readOnly = details?.readOnly && sentence(details.readOnly);
   const actions = (problem: string | undefined) => (
     <>
-      <Button onClick={close}>{begun ? 'Discard changes' : 'Cancel'}</Button>
-      <Button
-        kind="main"
-        writes
-        busy={write.busy && 'Saving…'}
+      <LeaveButton of={write} onClick={close}>
+        {write.locked ? 'Close' : begun ? 'Discard changes' : 'Cancel'}
+      </LeaveButton>
+      <WriteButton
+        of={write}
+        busy="Saving…"
         disabled={readOnly || (isSaved ? 'No changes' : problem)}
         onClick={() => (isOutdated ? setComparing(true) : save(draft.content))}
       >
         Save
-      </Button>
+      </WriteButton>
     </>
   );
   return (
     <>
       {readOnly && <Notice title="You cannot change this key">{readOnly}</Notice>}
-      {isOutdated && !write.busy && (
+      {isOutdated && !write.locked && (
         <Notice
           tone="warn"
           title={conflictTitle(newest)}
@@ -133,7 +139,7 @@ function Form({ of, newest, details }: { of: Bytes; newest: KeyBase; details: Ke
         </Notice>
       )}
       {!isOutdated && newest.revision === 0 && <Notice>This key does not exist. Saving creates it.</Notice>}
-      <ValueEditor name={readable(of)} draft={draft} onChange={edit} actions={actions} />
+      <ValueEditor name={readable(of)} draft={draft} onChange={edit} write={write} actions={actions} />
       {failure}
     </>
   );

@@ -1,10 +1,12 @@
 import { useLayoutEffect, useMemo, useRef } from 'preact/hooks';
+import type { Write } from '../data/use-write.js';
 import { mergeChanges, Side } from '../documents/conflict.js';
 import type { Content } from '../documents/content.js';
 import { useChange } from '../documents/diff.js';
 import { Button } from '../ui/button.js';
 import { recoverFocus } from '../ui/focus.js';
 import { Notice } from '../ui/notice.js';
+import { lockReason, WriteButton } from '../ui/write-form.js';
 import type { KeyBase, KeyDraft } from './key-drafts.js';
 
 interface Props {
@@ -12,7 +14,7 @@ interface Props {
   readonly newest: KeyBase;
   /** The user who wrote the newest value, if the audit log tells. */
   readonly writer: string | undefined;
-  readonly isSaving: boolean;
+  readonly write: Write;
   /** Saves content in place of the newest value. */
   readonly onSave: (content: Content) => void;
   /** Continues editing this content, based on the newest value. */
@@ -27,7 +29,7 @@ export function conflictTitle({ revision }: KeyBase, writer?: string): string {
 }
 
 /** Resolves a failed compare-and-swap. Every way of saving is again conditional on the value shown here. */
-export function KeyConflict({ draft, newest, writer, isSaving, onSave, onEdit, onDiscard }: Props) {
+export function KeyConflict({ draft, newest, writer, write, onSave, onEdit, onDiscard }: Props) {
   const isDeleted = newest.revision === 0;
   const mine = useChange(draft.base.content, draft.content, 'you');
   const theirs = useChange(draft.base.content, newest.content, writer || 'others');
@@ -42,11 +44,15 @@ export function KeyConflict({ draft, newest, writer, isSaving, onSave, onEdit, o
   const result = merged?.after ?? draft.content;
   const actions = (
     <>
-      <Button kind={merged ? 'main' : 'harm'} writes busy={isSaving && 'Saving…'} onClick={() => onSave(result)}>
+      <WriteButton of={write} kind={merged ? 'main' : 'harm'} busy="Saving…" onClick={() => onSave(result)}>
         {merged ? 'Save merged value' : isDeleted ? 'Create the key again' : 'Overwrite with my value'}
+      </WriteButton>
+      <Button disabled={lockReason(write)} onClick={() => onEdit(both?.after ?? draft.content)}>
+        Continue editing
       </Button>
-      <Button onClick={() => onEdit(both?.after ?? draft.content)}>Continue editing</Button>
-      <Button onClick={onDiscard}>Discard my changes</Button>
+      <Button disabled={lockReason(write)} onClick={onDiscard}>
+        Discard my changes
+      </Button>
     </>
   );
   return (

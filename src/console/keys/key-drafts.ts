@@ -1,4 +1,6 @@
 /** Unsaved edits of raw keys. Like document drafts, they survive navigation and session expiry, but not the tab. */
+
+import { setLeaveWarning } from '../data/leave-warning.js';
 import { useSession } from '../data/session.js';
 import { Store, useStore } from '../data/store.js';
 import type { Content } from '../documents/content.js';
@@ -17,12 +19,7 @@ export interface KeyDraft {
 }
 
 const drafts = new Store<ReadonlyMap<string, KeyDraft>>(new Map());
-
-const askBeforeLeaving = (event: Event) => event.preventDefault();
-drafts.subscribe(({ size }) => {
-  if (size > 0) addEventListener('beforeunload', askBeforeLeaving);
-  else removeEventListener('beforeunload', askBeforeLeaving);
-});
+drafts.subscribe(({ size }) => setLeaveWarning(drafts, size > 0));
 
 /** Returns the current user's draft with this name, and a function that replaces or discards it. */
 export function useKeyDraft(name: string): [KeyDraft | undefined, (draft: KeyDraft | undefined) => void] {

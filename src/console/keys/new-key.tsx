@@ -5,12 +5,12 @@ import { useWrite } from '../data/use-write.js';
 import { noContent } from '../documents/content.js';
 import { hrefWith, navigate } from '../frame/router.js';
 import { hexOf, isHex } from '../text/bytes.js';
-import { Button } from '../ui/button.js';
 import { Checkbox } from '../ui/checkbox.js';
 import { useParameter } from '../ui/filters.js';
 import { Head } from '../ui/layout.js';
 import { Notice, WriteFailure } from '../ui/notice.js';
 import { TextField } from '../ui/text-field.js';
+import { LeaveButton, WriteButton, WriteFields } from '../ui/write-form.js';
 import { draftOf, useKeyDraft } from './key-drafts.js';
 import { keyQuery } from './key-query.js';
 import { ValueEditor } from './value-editor.js';
@@ -37,33 +37,36 @@ export function NewKey() {
     });
   const rename = (text: string) => {
     setName(text);
-    if (!write.error?.outcomeUnknown) write.clear();
+    write.clear();
   };
   const actions = (problem: string | undefined) => (
     <>
-      <Button onClick={() => leave(listHref)}>Cancel</Button>
-      <Button
-        kind="main"
-        writes
-        busy={write.busy && 'Creating…'}
+      <LeaveButton of={write} onClick={() => leave(listHref)}>
+        {write.locked ? 'Close' : 'Cancel'}
+      </LeaveButton>
+      <WriteButton
+        of={write}
+        busy="Creating…"
         disabled={name === '' ? 'Enter a key' : (nameProblem ?? problem)}
         onClick={create}
       >
         Create key
-      </Button>
+      </WriteButton>
     </>
   );
   return (
     <div class="key-form">
       <Head title="New key" crumbs={[['Keys', listHref]]} />
-      <TextField label="Key" hint={hintFor(inHex ? '' : name)} problem={nameProblem} value={name} onChange={rename} />
-      <Checkbox checked={inHex} onChange={setInHex}>
-        The key is binary, and entered in hex
-      </Checkbox>
+      <WriteFields of={write}>
+        <TextField label="Key" hint={hintFor(inHex ? '' : name)} problem={nameProblem} value={name} onChange={rename} />
+        <Checkbox checked={inHex} onChange={setInHex}>
+          The key is binary, and entered in hex
+        </Checkbox>
+      </WriteFields>
       <p class="label field">Value</p>
-      <ValueEditor name={name} draft={draft} onChange={keep} actions={actions} />
+      <ValueEditor name={name} draft={draft} onChange={keep} write={write} actions={actions} />
       {write.error?.reason === 'REVISION_MISMATCH' ? (
-        <Notice tone="warn" title="This key already exists" reason={write.error.reason}>
+        <Notice reveal tone="warn" title="This key already exists" reason={write.error.reason}>
           Nothing was changed. Choose another key, or <a href={keyHref('edit')}>edit the existing one</a>.
         </Notice>
       ) : (

@@ -1,6 +1,7 @@
 import type { ComponentChildren } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
 import { limits } from '../../base/limits.js';
+import type { Write } from '../data/use-write.js';
 import { type Content, contentOf, formOf, isSame, noContent, withText } from '../documents/content.js';
 import { ContentBox } from '../documents/content-box.js';
 import { editsOf } from '../documents/edits.js';
@@ -11,6 +12,7 @@ import { number, size } from '../text/words.js';
 import { Checkbox } from '../ui/checkbox.js';
 import { Notice } from '../ui/notice.js';
 import { State } from '../ui/state.js';
+import { lockReason } from '../ui/write-form.js';
 import type { KeyDraft } from './key-drafts.js';
 
 const bytesPerLine = 16;
@@ -20,6 +22,8 @@ interface Props {
   readonly name: string;
   readonly draft: KeyDraft;
   readonly onChange: (draft: KeyDraft) => void;
+  /** The value is read-only until the outcome of this write is known. */
+  readonly write: Write;
   /** Renders the buttons. `problem` is the reason why the value cannot be saved, if any. */
   readonly actions: (problem: string | undefined) => ComponentChildren;
 }
@@ -31,7 +35,7 @@ interface HexText {
 }
 
 /** Edits a value as text or as hex, or replaces it with a file. */
-export function ValueEditor({ name, draft, onChange, actions }: Props) {
+export function ValueEditor({ name, draft, onChange, write, actions }: Props) {
   const { base, original, content } = draft;
   const [typed, setTyped] = useState<HexText>();
   // An unedited draft follows the stored value. Stale digits would overwrite that change without a conflict.
@@ -46,6 +50,7 @@ export function ValueEditor({ name, draft, onChange, actions }: Props) {
       ? 'Enter pairs of hex digits'
       : sizeProblem('The value', content.bytes.length);
   const replace = (bytes: Content) => onChange({ base, original: bytes, content: bytes });
+  const onText = (text: string) => onChange({ ...draft, content: withText(original, text) });
   const onHex = (text: string) => {
     const value = isHex(digitsOf(text)) ? contentOf(bytesOf({ hex: digitsOf(text) })) : content;
     setTyped({ digits: withText(noContent, text), value });
@@ -58,16 +63,16 @@ export function ValueEditor({ name, draft, onChange, actions }: Props) {
   };
   return (
     <>
-      {fileProblem && <Notice tone="bad" title="Cannot load the file">{`${fileProblem}.`}</Notice>}
+      {fileProblem && <Notice reveal tone="bad" title="Cannot load the file">{`${fileProblem}.`}</Notice>}
       {hex ? (
-        <ContentBox key="hex" label="Value in hex" content={hex} onInput={onHex} />
+        <ContentBox key="hex" label="Value in hex" content={hex} onInput={write.locked ? undefined : onHex} />
       ) : (
         <ContentBox
           label="Value"
           content={content}
           edits={edits}
           format={formatOf(name, '')}
-          onInput={(text) => onChange({ ...draft, content: withText(original, text) })}
+          onInput={write.locked ? undefined : onText}
         />
       )}
       <div class="under">
@@ -83,7 +88,7 @@ export function ValueEditor({ name, draft, onChange, actions }: Props) {
           >
             Edit as hex
           </Checkbox>
-          <LoadFile onLoad={onFile} onProblem={setFileProblem} check={sizeProblem} />
+          <LoadFile onLoad={onFile} onProblem={setFileProblem} check={sizeProblem} disabled={lockReason(write)} />
           <span class="decide">{actions(problem)}</span>
         </span>
       </div>

@@ -65,7 +65,7 @@ function Form() {
     <form method="post" onSubmit={submit}>
       {edit && <Notice>Your session has expired. Your edits are kept in this tab: log in to continue.</Notice>}
       {error && (
-        <Notice tone="bad" reason={error.reason}>
+        <Notice reveal tone="bad" reason={error.reason}>
           {error.reason === 'LOGIN_FAILED' ? 'Incorrect user name or password.' : sentence(error.message)}
         </Notice>
       )}

@@ -25,12 +25,12 @@ export function LogoutWarning() {
   if (!problem) return null;
   const dismiss = <Button onClick={() => logoutProblem.set(undefined)}>Dismiss</Button>;
   return problem === 'pending' ? (
-    <Notice tone="warn" title="You are logged out of this browser only" actions={dismiss}>
+    <Notice reveal tone="warn" title="You are logged out of this browser only" actions={dismiss}>
       The cluster has no quorum, so a copy of the session may still work. This member keeps trying to end it, unless it
       restarts. If you have a password, changing it ends all your sessions.
     </Notice>
   ) : (
-    <Notice tone="bad" title="You may still be logged in" reason={problem.reason} actions={dismiss}>
+    <Notice reveal tone="bad" title="You may still be logged in" reason={problem.reason} actions={dismiss}>
       {sentence(problem.message)} Reload the page and log out again. If you have a password, changing it ends all your
       sessions.
     </Notice>

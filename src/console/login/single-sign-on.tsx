@@ -23,7 +23,7 @@ const issuerWaitMs = 20_000;
 export function SingleSignOn({ next }: { next: string }) {
   const { issuers = [] } = useSession();
   const hasEdits = useStore(drafts).length > 0;
-  const { run, busy, error } = useWrite();
+  const { run, busy, error } = useWrite({ leavesPage: true });
   useLayoutEffect(() => {
     const { segments, query } = pageLocation.value;
     if (segments[0] === 'login' && query.has('state')) run(() => finish(query.toString()));
@@ -31,7 +31,7 @@ export function SingleSignOn({ next }: { next: string }) {
   return (
     <>
       {error && (
-        <Notice tone="bad" reason={error.reason}>
+        <Notice reveal tone="bad" reason={error.reason}>
           {sentence(error.message)}
         </Notice>
       )}

@@ -91,7 +91,7 @@ function SchemaEditor({ name, stored }: { name: SchemaName; stored: Content }) {
   return (
     <>
       {fileProblem && (
-        <Notice tone="bad" title="Cannot load the file">
+        <Notice reveal tone="bad" title="Cannot load the file">
           {sentence(fileProblem)}
         </Notice>
       )}

@@ -4,11 +4,12 @@ import { useState } from 'preact/hooks';
 import type { Instance, ServiceName } from '../../wire/http/services.js';
 import { ApiError, api } from '../data/api.js';
 import { nameOf, type Service } from '../data/services.js';
-import { useWrite } from '../data/use-write.js';
+import { type Send, useWrite } from '../data/use-write.js';
 import { href, navigate } from '../frame/router.js';
 import { count, list, number } from '../text/words.js';
 import { Notice, WriteFailure } from '../ui/notice.js';
 import { WriteDialog } from '../ui/write-dialog.js';
+import { WriteProgress } from '../ui/write-form.js';
 import { DrainProgress } from './drain.js';
 import { isUsable, usableCount } from './states.js';
 import { consumersOf, useSubscribers } from './subscribers.js';
@@ -66,9 +67,7 @@ export function useActions(name: ServiceName, service: Service | undefined, curr
   };
   const putBack = (instances: readonly Instance[]) => {
     close();
-    back.run((requestId) =>
-      sendEach(name, instances, requestId, (target) => api(statusRoute, { ...target, status: 'UP', author })),
-    );
+    back.run(sendEach(name, instances, (target) => api(statusRoute, { ...target, status: 'UP', author })));
   };
   const done = () => {
     if (open?.kind === 'delete') navigate(href(['services', name.namespace, name.service]));
@@ -76,6 +75,7 @@ export function useActions(name: ServiceName, service: Service | undefined, curr
   };
   const element = (
     <>
+      <WriteProgress of={back} />
       <WriteFailure of={back} whether="the change was made" />
       {open?.kind === 'draining' && (
         <DrainProgress
@@ -130,9 +130,7 @@ function Confirm({ kind, name, service, instances, onClose, onDone }: ConfirmPro
       busy={busy}
       harms={kind === 'delete'}
       whether="the change was made"
-      send={(requestId) =>
-        sendEach(name, instances, requestId, (target) => send(target, { reason, force })).catch(onRejected)
-      }
+      send={sendEach(name, instances, (target) => send(target, { reason, force }).catch(onRejected))}
       onDone={onDone}
       onClose={onClose}
     >
@@ -158,21 +156,23 @@ function Confirm({ kind, name, service, instances, onClose, onDone }: ConfirmPro
 }
 
 /** Sends one request per instance, in sequence, each with its own request ID. An error reports how many succeeded. */
-async function sendEach(
-  name: ServiceName,
-  instances: readonly Instance[],
-  requestId: string,
-  send: (target: Target) => Promise<unknown>,
-): Promise<void> {
-  for (const [at, { id }] of instances.entries()) {
-    try {
-      await send({ ...name, id, requestId: `${requestId}-${at}` });
-    } catch (thrown) {
-      const error = ApiError.of(thrown);
-      // In a batch, skip instances that have disappeared in the meantime.
-      if (error.reason === 'INSTANCE_NOT_FOUND' && instances.length > 1) continue;
-      if (at > 0) error.progress = `Completed ${number(at)} of ${number(instances.length)} instances; failed on ${id}`;
-      throw error;
+function sendEach(name: ServiceName, instances: readonly Instance[], send: (target: Target) => Promise<unknown>): Send {
+  const isBatch = instances.length > 1;
+  return async (requestId, checkpoint) => {
+    let completed = 0;
+    for (const [at, { id }] of instances.entries()) {
+      const progress = `Completed ${number(completed)} of ${number(instances.length)} instances`;
+      if (isBatch) checkpoint(at, progress);
+      try {
+        await send({ ...name, id, requestId: `${requestId}-${at}` });
+        completed++;
+      } catch (thrown) {
+        const error = ApiError.of(thrown);
+        // Skip instances that have disappeared in the meantime.
+        if (error.reason === 'INSTANCE_NOT_FOUND' && isBatch) continue;
+        if (completed > 0) error.progress = `${progress}; failed on ${id}`;
+        throw error;
+      }
     }
-  }
+  };
 }

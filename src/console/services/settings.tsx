@@ -12,6 +12,7 @@ import { list } from '../text/words.js';
 import { Button } from '../ui/button.js';
 import { Loading } from '../ui/loading.js';
 import { Notice, ReadFailure, WriteFailure } from '../ui/notice.js';
+import { LeaveButton, WriteButton, WriteFields } from '../ui/write-form.js';
 import { HashHeaderField, RetryField, SplitField } from './routing-fields.js';
 import { ChecksField, DrainTimeField, MinUsableField, PolicyField, SelfPreservationField } from './settings-fields.js';
 import { useForce } from './use-force.js';
@@ -70,7 +71,7 @@ function Form({ name, instances, published }: Props & { published: Parts }) {
       .filter((part) => JSON.stringify(shown[part]) !== JSON.stringify(published[part]))
       .map((part) => partNames[part]),
   );
-  const overtaken = version !== published.version && changed !== '' && !write.busy;
+  const overtaken = version !== published.version && changed !== '' && !write.locked;
   const undo = () => {
     setDraft(undefined);
     write.clear();
@@ -96,6 +97,7 @@ function Form({ name, instances, published }: Props & { published: Parts }) {
     <form class="settings" onSubmit={publish}>
       {overtaken && (
         <Notice
+          reveal={write.error !== undefined}
           tone="warn"
           title={`Someone published version ${published.version} while you were editing`}
           actions={
@@ -105,45 +107,46 @@ function Form({ name, instances, published }: Props & { published: Parts }) {
           Your edits are preserved and would overwrite their {changed}. Choose “Undo changes” to see their version.
         </Notice>
       )}
+      <WriteFields of={write}>
+        <fieldset disabled={!manages}>
+          <PolicyField value={shown.policy} onChange={(policy) => edit({ policy })} />
+          {(shown.policy === 'consistent_hash' || published.hashHeader !== '' || shown.hashHeader !== '') && (
+            <HashHeaderField value={shown.hashHeader} onChange={(hashHeader) => edit({ hashHeader })} />
+          )}
+          <SplitField value={shown.split} instances={instances} onChange={(split) => edit({ split })} />
+          <RetryField value={shown.retry} onChange={(retry) => edit({ retry })} />
+          <ChecksField value={shown.checks} onChange={(checks) => edit({ checks })} />
+          <DrainTimeField value={shown.minDrainMs ?? 0} onChange={(minDrainMs) => edit({ minDrainMs })} />
+          <MinUsableField
+            value={shown.minUsable ?? 0}
+            instances={instances}
+            onChange={(minUsable) => edit({ minUsable })}
+          />
+          <SelfPreservationField
+            value={shown.guard}
+            instances={instances}
+            onChange={(selfPreservation) => edit({ guard: selfPreservation })}
+          />
+        </fieldset>
+        {override.field(manages && isFrozen)}
+        {box}
+      </WriteFields>
       <WriteFailure of={write} whether="the settings were published" />
-      {box}
-      <fieldset disabled={!manages}>
-        <PolicyField value={shown.policy} onChange={(policy) => edit({ policy })} />
-        {(shown.policy === 'consistent_hash' || published.hashHeader !== '' || shown.hashHeader !== '') && (
-          <HashHeaderField value={shown.hashHeader} onChange={(hashHeader) => edit({ hashHeader })} />
-        )}
-        <SplitField value={shown.split} instances={instances} onChange={(split) => edit({ split })} />
-        <RetryField value={shown.retry} onChange={(retry) => edit({ retry })} />
-        <ChecksField value={shown.checks} onChange={(checks) => edit({ checks })} />
-        <DrainTimeField value={shown.minDrainMs ?? 0} onChange={(minDrainMs) => edit({ minDrainMs })} />
-        <MinUsableField
-          value={shown.minUsable ?? 0}
-          instances={instances}
-          onChange={(minUsable) => edit({ minUsable })}
-        />
-        <SelfPreservationField
-          value={shown.guard}
-          instances={instances}
-          onChange={(selfPreservation) => edit({ guard: selfPreservation })}
-        />
-      </fieldset>
-      {override.field(manages && isFrozen)}
       <div class="actions field">
         {manages && (
-          <Button
-            kind="main"
+          <WriteButton
+            of={write}
             submit
-            writes
-            busy={write.busy && 'Publishing…'}
+            busy="Publishing…"
             disabled={overtaken ? 'A newer version exists' : !changed && 'No changes'}
           >
             Publish settings
-          </Button>
+          </WriteButton>
         )}
         {changed && (
-          <Button kind="bare" onClick={undo}>
+          <LeaveButton of={write} kind="bare" onClick={undo}>
             Undo changes
-          </Button>
+          </LeaveButton>
         )}
         <span class="quiet small" role="status">
           {changed

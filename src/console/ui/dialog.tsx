@@ -24,18 +24,26 @@ interface Props {
   readonly onClose: () => void;
   /** Called on Enter in a field, or when a `submit` button is pressed. */
   readonly onSubmit?: () => void;
+  /** Ignores Esc, because closing would hide the result of a write. */
+  readonly busy?: boolean;
   readonly actions: ComponentChildren;
   readonly children: ComponentChildren;
 }
 
-export function Dialog({ title, onClose, onSubmit, actions, children }: Props) {
+export function Dialog({ title, onClose, onSubmit, busy, actions, children }: Props) {
   const id = useId();
   const submit = (event: Event) => {
     event.preventDefault();
     onSubmit?.();
   };
   return (
-    <dialog ref={useModal()} aria-labelledby={id} onCancel={onClose}>
+    <dialog
+      ref={useModal()}
+      aria-labelledby={id}
+      onCancel={(event) => (busy ? event.preventDefault() : onClose())}
+      // Browsers do not let a page prevent a second Esc in a row.
+      onClose={({ currentTarget: dialog }) => dialog.isConnected && dialog.showModal()}
+    >
       <ClusterLabel />
       <form onSubmit={submit}>
         <h2 id={id}>{title}</h2>

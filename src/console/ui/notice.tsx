@@ -1,4 +1,5 @@
 import type { ComponentChildren } from 'preact';
+import { useLayoutEffect, useRef } from 'preact/hooks';
 import type { ApiError } from '../data/api.js';
 import type { Write } from '../data/use-write.js';
 import { sentence } from '../text/words.js';
@@ -13,14 +14,20 @@ interface Props {
   readonly title?: ComponentChildren;
   /** The error reason (see docs/reference/errors.md). */
   readonly reason?: string | undefined;
+  /** Scrolls the notice into view. Set it if the notice is the result of something that the user has just done. */
+  readonly reveal?: boolean;
   readonly actions?: ComponentChildren;
   readonly children?: ComponentChildren;
 }
 
 /** A message box that should say what happened, whether anything changed, and what to do. */
-export function Notice({ tone = 'calm', icon, title, reason, actions, children }: Props) {
+export function Notice({ tone = 'calm', icon, title, reason, reveal, actions, children }: Props) {
+  const box = useRef<HTMLDivElement>(null);
+  useLayoutEffect(() => {
+    if (reveal) box.current?.scrollIntoView({ block: 'nearest' });
+  }, [reveal]);
   return (
-    <div class={`notice ${tone}`} role={tone === 'bad' ? 'alert' : 'status'}>
+    <div ref={box} class={`notice ${tone}`} role={tone === 'bad' ? 'alert' : 'status'}>
       <Icon name={icon ?? (tone === 'calm' ? 'lease' : tone)} />
       <div>
         {title && <h2>{title}</h2>}
@@ -59,7 +66,7 @@ export function WriteFailure({ whether, of }: { whether: string; of: Write }) {
   if (!error) return null;
   if (!error.outcomeUnknown)
     return (
-      <Notice tone="bad" title={error.progress ?? 'Nothing was changed'} reason={error.reason}>
+      <Notice reveal tone="bad" title={error.progress ?? 'Nothing was changed'} reason={error.reason}>
         {sentence(error.message)}
       </Notice>
     );
@@ -78,7 +85,8 @@ export function WriteFailure({ whether, of }: { whether: string; of: Write }) {
     </>
   );
   return (
-    <Notice tone="bad" title={`It is unknown whether ${whether}`} reason={error.reason} actions={actions}>
+    <Notice reveal tone="bad" title={`It is unknown whether ${whether}`} reason={error.reason} actions={actions}>
+      {of.progress && `${of.progress}. `}
       {cause} Retrying is safe: the request is applied at most once.
     </Notice>
   );

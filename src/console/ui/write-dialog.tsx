@@ -1,8 +1,8 @@
 import type { ComponentChildren } from 'preact';
-import { useWrite } from '../data/use-write.js';
-import { Button } from './button.js';
+import { type Send, useWrite } from '../data/use-write.js';
 import { Dialog } from './dialog.js';
 import { Notice, WriteFailure } from './notice.js';
+import { LeaveButton, WriteButton, WriteFields, WriteProgress } from './write-form.js';
 
 interface Props {
   readonly title: string;
@@ -14,7 +14,7 @@ interface Props {
   readonly disabled?: string | false | undefined;
   /** Completes the error text "It is unknown whether …" (see WriteFailure). */
   readonly whether: string;
-  readonly send: (requestId: string) => Promise<unknown>;
+  readonly send: Send;
   /** Called after a successful write, instead of `onClose`. */
   readonly onDone?: () => void;
   readonly onClose: () => void;
@@ -29,28 +29,32 @@ const conflicts: Readonly<Partial<Record<string, string>>> = {
 /** A confirmation dialog that performs one write. */
 export function WriteDialog({ onClose, onDone = onClose, ...props }: Props) {
   const write = useWrite();
-  const submit = () => write.run((requestId) => props.send(requestId).then(onDone));
+  const submit = () => write.run((...attempt) => props.send(...attempt).then(onDone));
   const overtaken = conflicts[write.error?.reason ?? ''];
-  const over = overtaken || (write.error?.outcomeUnknown && 'The change may already be applied: use Retry');
+  const over = overtaken || (write.stopped && 'You stopped the change');
+  const mayHaveChanged = write.locked || write.error?.progress;
   const actions = (
     <>
-      <Button onClick={onClose}>{over ? 'Close' : 'Cancel'}</Button>
-      <Button
+      <LeaveButton of={write} onClick={onClose}>
+        {over || mayHaveChanged ? 'Close' : 'Cancel'}
+      </LeaveButton>
+      <WriteButton
+        of={write}
         kind={props.harms ? 'harm' : 'main'}
         submit
-        writes
-        busy={write.busy && props.busy}
+        busy={props.busy}
         disabled={over || props.disabled}
       >
         {props.button}
-      </Button>
+      </WriteButton>
     </>
   );
   return (
-    <Dialog title={props.title} onClose={onClose} onSubmit={submit} actions={actions}>
-      {props.children}
+    <Dialog title={props.title} onClose={onClose} onSubmit={submit} busy={write.busy} actions={actions}>
+      <WriteFields of={write}>{props.children}</WriteFields>
+      <WriteProgress of={write} />
       {overtaken ? (
-        <Notice tone="warn" title={overtaken} reason={write.error?.reason}>
+        <Notice reveal tone="warn" title={overtaken} reason={write.error?.reason}>
           Your change was not applied. Close this dialog and review the latest version first.
         </Notice>
       ) : (

@@ -5,12 +5,12 @@ import { useLive } from '../data/use-live.js';
 import { useWrite } from '../data/use-write.js';
 import { setQuery } from '../frame/router.js';
 import { count } from '../text/words.js';
-import { Button } from '../ui/button.js';
 import { Checkbox } from '../ui/checkbox.js';
 import { Dialog } from '../ui/dialog.js';
 import { Fact } from '../ui/layout.js';
 import { Notice, ReadFailure, WriteFailure } from '../ui/notice.js';
 import { WriteDialog } from '../ui/write-dialog.js';
+import { LeaveButton, WriteButton } from '../ui/write-form.js';
 
 interface Props {
   readonly name: string;
@@ -31,22 +31,22 @@ export function CredentialsDialog({ name, onClose }: Props) {
     });
   const actions = (
     <>
-      <Button
+      <WriteButton
+        of={write}
         kind="harm"
-        writes
-        busy={write.busy && 'Rotating…'}
+        busy="Rotating…"
         disabled={rotated && 'Another rotation would end the previous secret at once'}
         onClick={rotate}
       >
         Rotate secret
-      </Button>
-      <Button autofocus onClick={onClose}>
+      </WriteButton>
+      <LeaveButton of={write} autofocus onClick={onClose}>
         Close
-      </Button>
+      </LeaveButton>
     </>
   );
   return (
-    <Dialog title={`Credentials of ${name}`} onClose={onClose} actions={actions}>
+    <Dialog title={`Credentials of ${name}`} onClose={onClose} busy={write.busy} actions={actions}>
       <p>The receiver verifies requests with the signing secret. Opening this dialog is recorded in the audit log.</p>
       <ReadFailure what="the credentials" of={revealed} />
       <dl class="facts">

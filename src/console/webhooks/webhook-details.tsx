@@ -86,12 +86,16 @@ export function WebhookDetails({ webhook }: { webhook: Webhook }) {
         </Button>
       </div>
       {tested && (
-        <Notice tone={tested.error ? 'bad' : 'calm'} title={tested.error ? 'The test failed' : 'The test succeeded'}>
+        <Notice
+          reveal
+          tone={tested.error ? 'bad' : 'calm'}
+          title={tested.error ? 'The test failed' : 'The test succeeded'}
+        >
           {sentence(tested.error || `the receiver returned HTTP ${tested.status} in ${number(tested.durationMs)} ms`)}
         </Notice>
       )}
       {test.error && (
-        <Notice tone="bad" title="The test has no result" reason={test.error.reason}>
+        <Notice reveal tone="bad" title="The test has no result" reason={test.error.reason}>
           {sentence(test.error.message)}
         </Notice>
       )}
