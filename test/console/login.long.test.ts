@@ -50,6 +50,21 @@ describeInBrowser('the console with authentication enabled', (visit) => {
     expect(await visitor.context.cookies()).toEqual([]);
   });
 
+  it('returns to the requested page after a login, but only within the console', async () => {
+    const page = await (await visit(cluster.endpoints)).open('/login?next=/hosts?address=127.0.0.1');
+    const arrived = async () => {
+      await page.getByLabel('User menu for root').waitFor();
+      return page.evaluate('location.pathname + location.search');
+    };
+    await logIn(page, 'root');
+    expect(await arrived()).toBe('/hosts?address=127.0.0.1');
+    const views = ['/proposals/999', '/changes/2', '/releases'];
+    for (const next of [...views, '/api/v1/session', '/\\localhost/', '/.//localhost/', '/config/%']) {
+      await page.goto(`/login?${new URLSearchParams({ next })}`);
+      expect(await arrived(), next).toBe(views.includes(next) ? next : '/');
+    }
+  });
+
   it('stays logged in when linked from another site, which cannot write, read or frame it', async () => {
     const ours = `http://${cluster.endpoints[0]}`;
     const view = `${ours}/config/secret/key`;

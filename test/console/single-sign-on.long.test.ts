@@ -8,7 +8,8 @@ describeInBrowser('single sign-on', (visit) => {
   it('returns from another site to the requested view, and only in the tab that left', async () => {
     const [cluster, provider] = await Promise.all([TestCluster.start({ members: 1 }), SsoProvider.start()]);
     onTestFinished(async () => void (await Promise.all([cluster.stop(), provider.close()])));
-    const { auth, issuers } = cluster.client();
+    const { auth, config, issuers } = cluster.client();
+    const { id } = await config.proposals.propose([{ name: 'prod/banner', put: 'summer sale' }], { at: '+1h' });
     await auth.addRole('guest', ['config read *']);
     const groupMap = [
       { group: '/web', role: 'root' },
@@ -26,6 +27,13 @@ describeInBrowser('single sign-on', (visit) => {
     await expectAccessible(page);
 
     provider.person = { ...ann, groups: ['/guests'] };
+    // The link that chat messages carry.
+    await page.goto(`/proposals/${id}`);
+    await press(page, 'Log in with corp');
+    await sees(page, 'summer sale');
+    expect(page.url()).toBe(`http://${host}/config/prod?view=proposals&id=${id}`);
+    await visitor.context.clearCookies();
+
     await page.goto('/login?next=/access?view=tokens');
     await press(page, 'Log in with corp');
     await sees(page, 'Users of single sign-on have no tokens');

@@ -90,16 +90,13 @@ async function logIn(user: string, password: string): Promise<void> {
   await confirmLogin('The password is correct');
 }
 
-/** Prevents open redirects by accepting only console paths. */
+/** Prevents open redirects by accepting only paths that the console's router handles. */
 function ownPath(next: string): string {
-  return /^\/(services|config|keys|members|usage|webhooks|access)([/?]|$)/.test(next) && isDecodable(next) ? next : '/';
-}
-
-function isDecodable(path: string): boolean {
   try {
-    decodeURIComponent(path);
-    return true;
+    const { origin, pathname, search } = new URL(next, location.origin);
+    const isView = origin === location.origin && /^\/(?!\/|api\/|login\b)/.test(decodeURIComponent(pathname));
+    return isView ? pathname + search : '/';
   } catch {
-    return false;
+    return '/';
   }
 }
