@@ -3,14 +3,13 @@ import { type Assignment, readEnv, readProperties } from '../../base/formats/ass
 import { linesOfValue, type Position, problemOf } from './positions.js';
 import type { Parser } from './syntax.js';
 
-export const properties: Parser = {
-  locate: (text, pointer) => linesOfValue(text, readProperties(text).flat().flatMap(positionsOf), pointer),
-};
+export const properties = parserOf((text) => readProperties(text).flat());
+export const env: Parser = { ...parserOf(readEnv), check: (text) => problemOf(() => readEnv(text)) };
 
-export const env: Parser = {
-  check: (text) => problemOf(() => readEnv(text)),
-  locate: (text, pointer) => linesOfValue(text, readEnv(text).flatMap(positionsOf), pointer),
-};
+function parserOf(read: (text: string) => Assignment[]): Parser {
+  const positions = (text: string) => read(text).flatMap(positionsOf);
+  return { positions, locate: (text, pointer) => linesOfValue(text, positions(text), pointer) };
+}
 
 /** Spring reads `hosts[0]` as a list item. Under the other merge rules, the brackets are part of the key. */
 function positionsOf({ key, offset }: Assignment): Position[] {

@@ -35,15 +35,19 @@ export function check(text: string): SyntaxProblem | undefined {
 }
 
 export function locate(text: string, pointer: string): number[] {
-  const positions: Position[] = [];
+  return linesOfValue(text, positions(text), pointer);
+}
+
+export function positions(text: string): Position[] {
+  const found: Position[] = [];
   const add = (offset: number, pathOf: () => JSONPath) =>
-    void positions.push({ path: ['', ...pathOf()].join('.'), offset });
+    void found.push({ path: ['', ...pathOf()].join('.'), offset });
   visit(text, {
     onObjectBegin: (offset, _length, _line, _column, pathOf) => add(offset, pathOf),
     onArrayBegin: (offset, _length, _line, _column, pathOf) => add(offset, pathOf),
     onLiteralValue: (_value, offset, _length, _line, _column, pathOf) => add(offset, pathOf),
   });
-  return linesOfValue(text, positions, pointer);
+  return found;
 }
 
 function firstError(text: string): ParseError | undefined {

@@ -6,7 +6,11 @@ export function check(text: string) {
 }
 
 export function locate(text: string, pointer: string): number[] {
-  return linesOfValue(text, [...positionsOf(text)], pointer);
+  return linesOfValue(text, positions(text), pointer);
+}
+
+export function positions(text: string): Position[] {
+  return [...positionsOf(text)];
 }
 
 /** Yields the table headers and assignments of a valid document. It does not look into inline tables and arrays. */

@@ -22,16 +22,20 @@ export function check(text: string): SyntaxProblem | undefined {
 }
 
 export function locate(text: string, pointer: string): number[] {
+  return linesOfValue(text, positions(text), pointer);
+}
+
+export function positions(text: string): Position[] {
   const { documents, offsetOf } = parseYamlDocuments(text, { uniqueKeys: false });
-  const positions: Position[] = [];
+  const found: Position[] = [];
   const add = (path: string, start: unknown, value: unknown) => {
-    if (isNode(start) && start.range) positions.push({ path, offset: offsetOf(start.range[0]) });
+    if (isNode(start) && start.range) found.push({ path, offset: offsetOf(start.range[0]) });
     if (isSeq(value)) for (const [index, item] of value.items.entries()) add(`${path}.${index}`, item, item);
     if (isMap(value))
       for (const pair of value.items) if (isScalar(pair.key)) add(`${path}.${pair.key.source}`, pair.key, pair.value);
   };
   for (const { contents } of documents) add('', contents, contents);
-  return linesOfValue(text, positions, pointer);
+  return found;
 }
 
 function mistakesOf(document: Document): Mistake[] {

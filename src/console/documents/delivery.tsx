@@ -3,12 +3,14 @@ import type { DocumentChange } from '../../wire/http/documents.js';
 import { api } from '../data/api.js';
 import { usePoliciesOf, useSettings } from '../rules/use-rules.js';
 import { count } from '../text/words.js';
+import { changeOf, type Draft } from './drafts.js';
 import { useForceOptions } from './force-options.js';
 import { useKeepTemporary } from './keep-temporary.js';
 import { proposalHref, releaseHref } from './names.js';
 import { useAuthor } from './permissions.js';
 import { defaultPlan, type Plan, planProblems, rolloutOf, timesOf } from './plan.js';
 import { PlanFields } from './plan-fields.js';
+import { keepProposed } from './proposed-drafts.js';
 
 /** The documents that a change affects. */
 export interface Documents {
@@ -25,6 +27,8 @@ export interface Delivery {
   readonly labels: { button: string; busy: string; whether: string; outlook: string } | undefined;
   /** Submits the changes as one, and returns the URL of the proposal or release, if it creates one. */
   send(changes: DocumentChange[], comment: string, requestId: string): Promise<string | undefined>;
+  /** Like `send`. If it creates a proposal, the drafts come back when that is rejected. */
+  sendDrafts(drafts: readonly Draft[], comment: string, requestId: string): Promise<string | undefined>;
 }
 
 /**
@@ -68,16 +72,30 @@ export function useDelivery(documents: Documents, chosen: Plan | undefined, onCh
   const { namespace } = documents;
   const author = useAuthor();
   const { rollout, proposal, attempt, ...form } = useDeliveryTerms(documents, chosen, onChange);
-  const send: Delivery['send'] = (changes, comment, requestId) =>
+  const send = (changes: DocumentChange[], comment: string, requestId: string, drafts: readonly Draft[] = []) =>
     attempt(async ({ replace, again }) => {
       const common = { namespace, changes, comment, author, again, requestId };
-      if (proposal) return proposalHref(await api('POST /proposals', { ...common, ...proposal }));
+      if (proposal) {
+        const created = await api('POST /proposals', { ...common, ...proposal });
+        keepProposed(
+          created.id,
+          drafts.map((draft) => ({ ...draft, comment })),
+        );
+        return proposalHref(created);
+      }
       if (rollout)
         return releaseHref((await api('POST /releases/{namespace}', { ...common, ...rollout, replace })).release);
       await api('POST /documents/{namespace}', { ...common, replace });
       return undefined;
     });
-  return { ...form, send };
+  const sendDrafts: Delivery['sendDrafts'] = (drafts, comment, requestId) =>
+    send(
+      drafts.map((draft) => ({ key: draft.name.key, ...changeOf(draft) })),
+      comment,
+      requestId,
+      drafts,
+    );
+  return { ...form, send, sendDrafts };
 }
 
 export function publishLabels(version: number, outlook: string): NonNullable<Delivery['labels']> {

@@ -15,7 +15,7 @@ import { Comment } from './comment.js';
 import { noContent, secretContent } from './content.js';
 import { useDelivery } from './delivery.js';
 import { Diff, useChange } from './diff.js';
-import { changeOf, type Draft, dropDraft, isSecret, useDrafts } from './drafts.js';
+import { type Draft, dropDraft, isSecret, useDrafts } from './drafts.js';
 import { documentHref } from './names.js';
 import { namespaceCrumbs } from './namespace-tabs.js';
 import { defaultPlan } from './plan.js';
@@ -73,10 +73,9 @@ function Drafts({ namespace, documents, drafts }: Props & { drafts: readonly Dra
   };
   const submit = (event: Event) => {
     event.preventDefault();
-    const changes = chosen.map((draft) => ({ key: draft.name.key, ...changeOf(draft) }));
     const from = pageLocation.value;
     write.run(async (requestId) => {
-      const next = await delivery.send(changes, comment, requestId);
+      const next = await delivery.sendDrafts(chosen, comment, requestId);
       if (pageLocation.value === from) navigate(next ?? publishedHref(namespace, keys), { replace: true });
       for (const draft of chosen) dropDraft(draft);
     });

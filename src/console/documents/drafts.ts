@@ -3,6 +3,7 @@
  * storage, because configuration may contain secrets.
  */
 
+import { useState } from 'preact/hooks';
 import { setLeaveWarning } from '../data/leave-warning.js';
 import { useSession } from '../data/session.js';
 import { Store, useStore } from '../data/store.js';
@@ -73,6 +74,27 @@ export function keepDraft(draft: Draft): void {
 /** Discards a draft, unless the user has edited it further since this copy was taken. */
 export function dropDraft({ name, content }: Draft): void {
   drafts.set(drafts.value.filter((other) => other.content !== content || fullName(other.name) !== fullName(name)));
+}
+
+export interface Discarding {
+  discard(): void;
+  /** Brings the discarded draft back. Undefined if there is none. */
+  readonly restore: (() => void) | undefined;
+}
+
+export function useDiscarding(draft: Draft): Discarding {
+  const [discarded, setDiscarded] = useState<Draft>();
+  return {
+    discard() {
+      dropDraft(draft);
+      setDiscarded(draft);
+    },
+    restore: discarded && (() => keepDraft(discarded)),
+  };
+}
+
+export function hasDraft(draft: Draft): boolean {
+  return othersThan(draft).length < drafts.value.length;
 }
 
 function othersThan({ name, user }: Draft): Draft[] {

@@ -7,7 +7,7 @@ import { useParameter } from '../ui/filters.js';
 import { Notice, WriteFailure } from '../ui/notice.js';
 import { Conflict, conflictTitle } from './conflict.js';
 import { useDelivery } from './delivery.js';
-import { changeOf, type Draft, dropDraft, isPublishedAs, keepDraft, useDraft } from './drafts.js';
+import { type Draft, dropDraft, isPublishedAs, keepDraft, useDiscarding, useDraft } from './drafts.js';
 import { Editor, Reader } from './editor.js';
 import { type DocumentName, documentHref } from './names.js';
 import { useMayPublish } from './permissions.js';
@@ -28,6 +28,7 @@ export function Editing({ name, versions: { newest: whole, kept, next }, subscri
   const newest = useMemo(() => editable(whole), [whole]);
   const contentType = kept.find(exists)?.contentType ?? contentTypeFor(name.key);
   const draft = useDraft(name, newest, contentType);
+  const discarding = useDiscarding(draft);
   const verdict = useDraftValidation(draft);
   const mayPublish = useMayPublish(name);
   const delivery = useDelivery({ namespace: name.namespace, keys: [name.key] }, draft.plan, (plan) =>
@@ -47,9 +48,7 @@ export function Editing({ name, versions: { newest: whole, kept, next }, subscri
   useLayoutEffect(write.clear, [draft.content, draft.base, draft.secret]);
 
   const publish = () =>
-    write.run(async (requestId) =>
-      finish(draft, await delivery.send([{ key: name.key, ...changeOf(draft) }], draft.comment, requestId)),
-    );
+    write.run(async (requestId) => finish(draft, await delivery.sendDrafts([draft], draft.comment, requestId)));
 
   if (!mayPublish) return <Reader name={name} version={whole} />;
   // The browser's Back button must not open the editor while the text is being published.
@@ -62,10 +61,11 @@ export function Editing({ name, versions: { newest: whole, kept, next }, subscri
           </Notice>
         )}
         {!newer && <WriteFailure whether="the change was submitted" of={write} />}
-        <Editor draft={draft} verdict={verdict} />
+        <Editor draft={draft} verdict={verdict} discarding={discarding} />
       </>
     );
-  if (newer && !write.locked) return <Conflict draft={draft} newest={newer} reason={write.error?.reason} />;
+  if (newer && !write.locked)
+    return <Conflict draft={draft} newest={newer} reason={write.error?.reason} onDiscard={discarding.discard} />;
   return (
     <Review
       draft={draft}

@@ -10,7 +10,7 @@ import { Notice } from '../ui/notice.js';
 import { State } from '../ui/state.js';
 import { formOf, isSame, noContent, withText } from './content.js';
 import { ContentBox } from './content-box.js';
-import { type Draft, dropDraft, isPublishedAs, isSecret, keepDraft } from './drafts.js';
+import { type Discarding, type Draft, isPublishedAs, isSecret, keepDraft } from './drafts.js';
 import { useDryRun } from './dry-run.js';
 import { changedLines, editsOf } from './edits.js';
 import { LoadFile } from './files.js';
@@ -21,7 +21,13 @@ import { exists, type Version } from './versions.js';
 
 const tones = { valid: 'ok', invalid: 'bad', rejected: 'bad', warning: 'warn', pending: 'rest' } as const;
 
-export function Editor({ draft, verdict }: { draft: Draft; verdict: Validation | undefined }) {
+interface Props {
+  readonly draft: Draft;
+  readonly verdict: Validation | undefined;
+  readonly discarding: Discarding;
+}
+
+export function Editor({ draft, verdict, discarding }: Props) {
   const { content, original, base } = draft;
   const before = base?.content ?? noContent;
   const format = formatOf(draft.name.key, draft.contentType);
@@ -73,7 +79,7 @@ export function Editor({ draft, verdict }: { draft: Draft; verdict: Validation |
               Secret
             </Checkbox>
           )}
-          <Undo draft={draft} isChanged={!isSame(before, content)} />
+          <Undo of={discarding} isChanged={!isSame(before, content)} />
           <LoadFile onLoad={(file) => change({ content: file, original: file })} onProblem={setFileProblem} />
           <Button
             kind="main"
@@ -113,16 +119,10 @@ export function VerdictState({ id, of }: { id: string; of: Validation | undefine
 }
 
 /** The button that discards a draft. It needs no confirmation, because a second click restores the draft. */
-function Undo({ draft, isChanged }: { draft: Draft; isChanged: boolean }) {
-  const [undone, setUndone] = useState<Draft>();
-  if (!isChanged && !undone) return null;
-  const turn = () => {
-    if (isChanged) dropDraft(draft);
-    else if (undone) keepDraft(undone);
-    setUndone(isChanged ? draft : undefined);
-  };
+function Undo({ of: { discard, restore }, isChanged }: { of: Discarding; isChanged: boolean }) {
+  if (!isChanged && !restore) return null;
   return (
-    <Button kind="bare" onClick={turn}>
+    <Button kind="bare" onClick={isChanged ? discard : restore}>
       {isChanged ? 'Undo changes' : 'Redo changes'}
     </Button>
   );

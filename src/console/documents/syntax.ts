@@ -1,6 +1,7 @@
 /** Detects a document's format, and loads the format's parser on demand. */
 import { contentTypeFor, type Format as DataFormat, declaredFormat } from '../../base/documents/content-type.js';
 import type { SyntaxProblem } from '../../base/formats/tree.js';
+import type { Position } from './positions.js';
 
 export type Format = Exclude<DataFormat, 'text'> | 'XML' | 'HTML';
 
@@ -13,6 +14,8 @@ export interface Parser {
   withoutExtensions?(text: string): string;
   /** Returns the lines that a JSON Pointer may refer to. Omitted if schemas do not look into the format. */
   locate?(text: string, pointer: string): number[];
+  /** Returns where each value is defined. May throw if the text is invalid. */
+  positions?(text: string): Position[];
 }
 
 /** Detects the format from the content type or, if there is none, from the file extension. */

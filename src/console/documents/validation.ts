@@ -5,6 +5,7 @@ import { useChecksSyntax } from '../rules/use-rules.js';
 import type { Content } from './content.js';
 import type { Draft } from './drafts.js';
 import { sizeProblem } from './files.js';
+import { markerLine } from './merge.js';
 import { type Format, formatOf, type Parser, parserOf } from './syntax.js';
 import { exists } from './versions.js';
 
@@ -44,6 +45,8 @@ export function useValidation(
   return useMemo((): Validation | undefined => {
     const tooLarge = sizeProblem('The content', bytes.length);
     if (tooLarge) return { state: 'invalid', text: tooLarge };
+    const unresolved = unresolvedConflict(text);
+    if (unresolved) return unresolved;
     if (!format) return undefined;
     const isStrict = strictFormats.includes(format);
     if (text === undefined)
@@ -54,6 +57,14 @@ export function useValidation(
     if (!loaded.parser.check || (text === '' && !isStrict)) return undefined;
     return syntaxVerdict(text, format, loaded.parser, isStrict && !isLenient);
   }, [bytes, format, loaded, isDue, isLenient]);
+}
+
+/** Markers can be valid text, in a properties file for example, so no parser would stop them. */
+export function unresolvedConflict(text = ''): Validation | undefined {
+  const line = markerLine(text);
+  if (line === undefined) return undefined;
+  const problem = 'resolve this conflict, and remove its markers';
+  return { state: 'invalid', text: `Line ${line}: ${problem}`, line, problem };
 }
 
 function syntaxVerdict(text: string, format: Format, parser: Parser, isStrict: boolean): Validation {
@@ -117,7 +128,7 @@ export function blockingReason(verdict: Validation | undefined): string | undefi
 }
 
 /** Returns undefined while the parser is loading, and no `parser` if it cannot be loaded. */
-function useParser(format: Format | undefined) {
+export function useParser(format: Format | undefined) {
   const [loaded, setLoaded] = useState<{ format: Format; parser?: Parser }>();
   useEffect(() => {
     if (!format) return;

@@ -51,6 +51,7 @@ function Form({ of, newest, details }: { of: Bytes; newest: KeyBase; details: Ke
   const [begun, keep] = useKeyDraft(JSON.stringify(of));
   const draft = begun ?? draftOf(newest);
   const [isComparing, setComparing] = useState(false);
+  const [discarded, setDiscarded] = useState<KeyDraft>();
   const write = useWrite();
   // Some programs rewrite their key with the same value all the time, which is no reason to interrupt an edit.
   const isRewritten = newest.revision > 0 && draft.base.revision > 0 && isSame(newest.content, draft.base.content);
@@ -94,18 +95,24 @@ function Form({ of, newest, details }: { of: Bytes; newest: KeyBase; details: Ke
       write.clear();
       edit(draftOf(newest, content));
     };
+    const discard = () => {
+      write.clear();
+      setDiscarded(draft);
+      keep(undefined);
+    };
     const writer = details?.writes.find(({ revision }) => revision === newest.revision)?.user;
     return (
       <>
         {failure}
         <KeyConflict
+          name={readable(of)}
           draft={draft}
           newest={newest}
           writer={writer}
           write={write}
           onSave={save}
           onEdit={rebase}
-          onDiscard={close}
+          onDiscard={discard}
         />
       </>
     );
@@ -113,6 +120,11 @@ function Form({ of, newest, details }: { of: Bytes; newest: KeyBase; details: Ke
   const readOnly = details?.readOnly && sentence(details.readOnly);
   const actions = (problem: string | undefined) => (
     <>
+      {discarded && !begun && (
+        <Button kind="bare" onClick={() => edit(discarded)}>
+          Redo changes
+        </Button>
+      )}
       <LeaveButton of={write} onClick={close}>
         {write.locked ? 'Close' : begun ? 'Discard changes' : 'Cancel'}
       </LeaveButton>

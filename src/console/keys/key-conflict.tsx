@@ -1,15 +1,19 @@
-import { useLayoutEffect, useMemo, useRef } from 'preact/hooks';
+import { useLayoutEffect, useRef } from 'preact/hooks';
 import type { Write } from '../data/use-write.js';
-import { mergeChanges, Side } from '../documents/conflict.js';
+import { describeConflict, Side, useMerge } from '../documents/conflict.js';
 import type { Content } from '../documents/content.js';
 import { useChange } from '../documents/diff.js';
+import { formatOf } from '../documents/syntax.js';
 import { Button } from '../ui/button.js';
 import { recoverFocus } from '../ui/focus.js';
+import { Loading } from '../ui/loading.js';
 import { Notice } from '../ui/notice.js';
 import { lockReason, WriteButton } from '../ui/write-form.js';
 import type { KeyBase, KeyDraft } from './key-drafts.js';
 
 interface Props {
+  /** The key, whose file extension selects the format. */
+  readonly name: string;
   readonly draft: KeyDraft;
   readonly newest: KeyBase;
   /** The user who wrote the newest value, if the audit log tells. */
@@ -29,25 +33,26 @@ export function conflictTitle({ revision }: KeyBase, writer?: string): string {
 }
 
 /** Resolves a failed compare-and-swap. Every way of saving is again conditional on the value shown here. */
-export function KeyConflict({ draft, newest, writer, write, onSave, onEdit, onDiscard }: Props) {
+export function KeyConflict({ name, draft, newest, writer, write, onSave, onEdit, onDiscard }: Props) {
   const isDeleted = newest.revision === 0;
   const mine = useChange(draft.base.content, draft.content, 'you');
   const theirs = useChange(draft.base.content, newest.content, writer || 'others');
-  const both = useMemo(() => (isDeleted ? undefined : mergeChanges(mine, theirs)), [mine, theirs, isDeleted]);
-  const merged = both?.overruled.length === 0 ? both : undefined;
+  const both = useMerge(mine, isDeleted ? undefined : theirs, formatOf(name, ''));
   const view = useRef<HTMLDivElement>(null);
   // The button that led here is gone, so keyboard focus would otherwise restart at the top of the page.
   useLayoutEffect(() => {
     view.current?.focus();
     return recoverFocus;
-  }, []);
+  }, [both === 'loading']);
+  if (both === 'loading') return <Loading what="the changes" />;
+  const merged = both?.overruled.length === 0 ? both : undefined;
   const result = merged?.after ?? draft.content;
   const actions = (
     <>
       <WriteButton of={write} kind={merged ? 'main' : 'harm'} busy="Saving…" onClick={() => onSave(result)}>
         {merged ? 'Save merged value' : isDeleted ? 'Create the key again' : 'Overwrite with my value'}
       </WriteButton>
-      <Button disabled={lockReason(write)} onClick={() => onEdit(both?.after ?? draft.content)}>
+      <Button disabled={lockReason(write)} onClick={() => onEdit(both?.marked ?? draft.content)}>
         Continue editing
       </Button>
       <Button disabled={lockReason(write)} onClick={onDiscard}>
@@ -62,7 +67,7 @@ export function KeyConflict({ draft, newest, writer, write, onSave, onEdit, onDi
         {merged && 'The two changes are in different lines, so they can be merged.'}
         {!merged &&
           both &&
-          'Both changes touch the same lines. If you continue editing, your lines win and the rest is merged.'}
+          `You and ${writer || 'others'} ${describeConflict(both)}. If you continue editing, the editor shows both texts.`}
         {!both && !isDeleted && 'The two values cannot be merged.'}
       </Notice>
       {merged ? <Side title="Merged changes" of={merged} /> : <Side title="Your changes" of={mine} />}

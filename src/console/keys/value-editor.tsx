@@ -7,6 +7,7 @@ import { ContentBox } from '../documents/content-box.js';
 import { editsOf } from '../documents/edits.js';
 import { LoadFile } from '../documents/files.js';
 import { formatOf } from '../documents/syntax.js';
+import { unresolvedConflict } from '../documents/validation.js';
 import { bytesOf, hexOf, isHex } from '../text/bytes.js';
 import { number, size } from '../text/words.js';
 import { Checkbox } from '../ui/checkbox.js';
@@ -48,7 +49,7 @@ export function ValueEditor({ name, draft, onChange, write, actions }: Props) {
   const problem =
     hex && !isHex(digitsOf(hex.text ?? ''))
       ? 'Enter pairs of hex digits'
-      : sizeProblem('The value', content.bytes.length);
+      : (sizeProblem('The value', content.bytes.length) ?? unresolvedConflict(content.text)?.text);
   const replace = (bytes: Content) => onChange({ base, original: bytes, content: bytes });
   const onText = (text: string) => onChange({ ...draft, content: withText(original, text) });
   const onHex = (text: string) => {

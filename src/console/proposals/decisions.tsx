@@ -7,6 +7,7 @@ import { useStore } from '../data/store.js';
 import { useKeepTemporary } from '../documents/keep-temporary.js';
 import { proposalHref } from '../documents/names.js';
 import { useAuthor } from '../documents/permissions.js';
+import { keepProposed, proposedDrafts } from '../documents/proposed-drafts.js';
 import { navigate } from '../frame/router.js';
 import { count, sentence } from '../text/words.js';
 import { Button } from '../ui/button.js';
@@ -103,7 +104,7 @@ function Reject({ of: { id }, onClose }: Props) {
       send={(requestId) => api('POST /proposals/{id}/reject', { id: String(id), reason, requestId })}
       onClose={onClose}
     >
-      <p>Nothing is published, and the proposal is closed. Its author sees your name and reason.</p>
+      <p>Nothing is published, and the cluster discards the proposed content. The author sees your name and reason.</p>
       <TextField label="Reason" maxLength={256} value={reason} onChange={setReason} />
     </WriteDialog>
   );
@@ -114,10 +115,13 @@ function Renew({ of: { namespace, id, comment, atMs, untilMs, changes }, onClose
   const keys = changes.filter(({ derived }) => !derived).map(({ key }) => key);
   const temporary = useKeepTemporary(namespace, untilMs ? [] : keys);
   const isLate = (atMs || Number.POSITIVE_INFINITY) <= useStore(now);
-  const send = async (requestId: string) =>
-    navigate(
-      proposalHref(await api('POST /proposals', { namespace, changes: [], replaces: id, comment, author, requestId })),
-    );
+  const send = async (requestId: string) => {
+    // The renewal withdraws this proposal, which may release its drafts before the response arrives.
+    const drafts = proposedDrafts(id);
+    const created = await api('POST /proposals', { namespace, changes: [], replaces: id, comment, author, requestId });
+    keepProposed(created.id, drafts);
+    navigate(proposalHref(created));
+  };
   return (
     <WriteDialog
       title={`Renew proposal ${id}?`}

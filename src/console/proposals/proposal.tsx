@@ -21,6 +21,7 @@ import { Notice, ReadFailure } from '../ui/notice.js';
 import { Time } from '../ui/time.js';
 import { Decisions } from './decisions.js';
 import { statusOf } from './proposal-state.js';
+import { ReturnedDrafts } from './returned-drafts.js';
 
 /**
  * The proposal page: its changes, approvals and schedule.
@@ -69,6 +70,7 @@ function Details({ of }: { of: Proposal }) {
           {sentence(why)}
         </Notice>
       )}
+      <ReturnedDrafts id={of.id} />
       <dl class="facts">
         <Fact name="Approvals">
           {approvalsNeeded > 0 ? `${approvers.length} of ${approvalsNeeded}` : 'none required'}
