@@ -186,4 +186,15 @@ describeInBrowser('comparing, copying and searching documents in the console', (
     await sees(page, 'copied from staging');
     expect(await root.config.get('us/web/motd')).toBeUndefined();
   });
+
+  it('opens the proposal that copies single values', async () => {
+    await root.config.put('eu/web/retries.yaml', 'max: 2\n');
+    await root.config.put('prod/web/retries.yaml', 'max: 1\n');
+    await root.config.putNamespace('prod', { approvals: 1 });
+    const page = await open('/config/eu?view=compare&with=prod&key=retries');
+    await press(page, 'Copy single values');
+    await page.getByLabel('max 1 → 2').check();
+    await press(page, 'Propose change');
+    await sees(page.locator('h1'), /^Proposal \d+/);
+  });
 });

@@ -3,7 +3,8 @@ import { seededRandom } from '../../src/base/random.js';
 import { contentOf, formOf, withText } from '../../src/console/documents/content.js';
 import { differingPart, diffRows } from '../../src/console/documents/diff-rows.js';
 import { applied, editsOf, linesOf, merged } from '../../src/console/documents/edits.js';
-import { formatOf, parserOf } from '../../src/console/documents/syntax.js';
+import { markerLine, mergeText } from '../../src/console/documents/merge.js';
+import { type Format, formatOf, parserOf } from '../../src/console/documents/syntax.js';
 
 describe("an edit preserves a document's encoding and line endings", () => {
   const crlf = (text: string) => text.replaceAll('\n', '\r\n');
@@ -43,9 +44,11 @@ describe('edits', () => {
     ['the same change', 'A b C', 'A b c', 'A b C', 0],
     ['a conflicting line and a separate change', 'X b c', 'Y b C', 'X b C', 1],
     ['a line changed and removed', 'a X c', 'a c', 'a X c', 1],
-    ['two insertions at one place', 'a x b c', 'a y b c', 'a y x b c', 0],
+    ['two insertions at one place', 'a x b c', 'a y b c', 'a x b c', 1],
     ['the same insertion', 'a x b c', 'a x b c', 'a x b c', 0],
-    ['an insertion before a changed line', 'a x b c', 'a B c', 'a x B c', 0],
+    ['an insertion before a changed line', 'a x b c', 'a B c', 'a x b c', 1],
+    ['an insertion after a removed line', 'a b x c', 'a c', 'a b x c', 1],
+    ['a removal beside a changed line', 'a c', 'A b c', 'a c', 1],
     ['one line within their block', 'a X c', 'A B C', 'A X C', 1],
     ['their line within my block', 'A B C', 'a b Y', 'A B C', 1],
     ['an insertion into a removed block', 'a x b c', 'c', 'a x b c', 1],
@@ -54,6 +57,13 @@ describe('edits', () => {
     const { edits, overruled } = merged(editsTo(mine), editsTo(theirs));
     expect(applied('a\nb\nc', edits).replaceAll('\n', ' ')).toBe(expected);
     expect(overruled).toHaveLength(lost);
+  });
+
+  it('conflict wherever a removal among repeated lines may have been', () => {
+    const item = (name: string, more = '') => `[[server]]\n${more}kind = "http"\nname = "${name}"\n`;
+    const before = item('a') + item('b');
+    const { overruled } = merged(editsOf(before, item('a', 'port = 1\n') + item('b')), editsOf(before, item('b')));
+    expect(overruled).toHaveLength(1);
   });
 
   it('transform any text into any other, with correct line numbers in the diff', () => {
@@ -73,6 +83,46 @@ describe('edits', () => {
   it('are highlighted in whole words and characters', () => {
     expect(differingPart('"max": 120,', '"max": 180,')).toEqual(['"max": ', '120', ',']);
     expect(differingPart('a 😀 b', 'a 😁 b')).toEqual(['a ', '😀', ' b']);
+  });
+});
+
+describe('a merge of two texts', () => {
+  const merge = async (format: Format, before: string, mine: string, theirs: string) =>
+    mergeText(before, editsOf(before, mine), editsOf(before, theirs), await parserOf(format));
+
+  it.each([
+    ['YAML', 'db:\n  host: db1\n', '  timeout: 5\n', 'cache:\n  size: 100\n'],
+    ['YAML', 'blocked:\n  - eve\n', '  - mallory\n', 'admins:\n  - ann\n'],
+    ['TOML', '[db]\nhost = "db1"\n', 'timeout = 5\n', '\n[cache]\nsize = 100\n'],
+  ] as const)('marks both additions to the end of %s %j', async (format, before, mine, theirs) => {
+    const { marked = '', overruled } = (await merge(format, before, before + mine, before + theirs)) ?? {};
+    expect(overruled).toHaveLength(1);
+    for (const text of [before, mine, theirs.trim()]) expect(marked).toContain(text);
+    expect(markerLine(marked)).toBe(3);
+  });
+
+  it.each([
+    ['JSON', '{"db": {\n^"a": 1,\n"b": 2,\n$"c": 3\n}}', '"KEY": N,\n', 'db.x'],
+    ['properties', '^a=1\nb=2\n$', 'KEY=N\n', 'x'],
+    ['env', '^a=1\nb=2\n$', 'KEY=N\n', 'x'],
+    ['YAML', '^a: 1\nb: 2\n$', 'KEY: N\n', 'x'],
+    ['TOML', '^a = 1\nb = 2\n$', 'KEY = N\n', 'x'],
+  ] as const)('conflicts only if both add the same %s key', async (format, template, line, name) => {
+    const text = (first: string, last: string) => template.replace('^', first).replace('$', last);
+    const set = (key: string, value: string) => line.replace('KEY', key).replace('N', value);
+    const [before, mine] = [text('', ''), text(set('x', '7'), '')];
+    const same = await merge(format, before, mine, text('', set('x', '8')));
+    expect([same?.repeated, same?.overruled.length, applied(before, same?.edits ?? [])]).toEqual([[name], 1, mine]);
+    for (const value of ['7', '8']) expect(same?.marked).toContain(set('x', value));
+    expect(await merge(format, before, mine, text('', set('y', '8')))).toMatchObject({
+      overruled: [],
+      marked: text(set('x', '7'), set('y', '8')),
+    });
+  });
+
+  it('accepts a key that was already repeated', async () => {
+    const merged = await merge('properties', 'a=1\n#---\na=2\n', 'a=3\n#---\na=2\n', 'a=1\n#---\na=4\n');
+    expect(merged).toMatchObject({ overruled: [], marked: 'a=3\n#---\na=4\n' });
   });
 });
 

@@ -7,7 +7,7 @@ import { save } from '../cli/workplace.js';
 import { TestCluster } from '../support/cluster.js';
 import { quorate } from '../support/command.js';
 import { savedAs } from '../support/saved-as.js';
-import { describeInBrowser, editorText, expectAccessible, press, sees, setEditorText } from './in-browser.js';
+import { describeInBrowser, editorText, expectAccessible, press, review, sees, setEditorText } from './in-browser.js';
 
 const limitsText = (orders: number, burst: number) => `{\n  "orders": ${orders},\n  "burst": ${burst}\n}\n`;
 const editorOf = (page: Page) => page.getByLabel(/^Content of/);
@@ -121,6 +121,50 @@ describeInBrowser('a document in the console', (visit) => {
     expect(String(await stored(name))).toBe(limitsText(40, 2));
   });
 
+  it('never moves a setting in a merge, and loses neither text of a conflict', async () => {
+    const name = 'shop/app.yaml';
+    const [db, timeout, cache] = ['db:\n  host: db1\n', '  timeout: 5\n', 'cache:\n  size: 100\n'];
+    await config.put(name, db);
+    const page = await open(`/config/${name}`);
+    await review(page, db + timeout);
+    await config.put(name, db + cache, { author: 'ben' });
+    await sees(page, 'You and ben changed the same or adjacent lines');
+    await expectAccessible(page);
+    await press(page, 'Resolve in the editor');
+    await sees(page, 'Line 3: resolve this conflict');
+    expect(await editorText(editorOf(page))).toBe(
+      `${db}<<<<<<< your changes\n${timeout}======= their changes\n${cache}>>>>>>> end of conflict\n`,
+    );
+    expect(await page.getByRole('button', { name: 'Review changes' }).isDisabled()).toBe(true);
+    await review(page, db + timeout + cache);
+    await publish(page, 3);
+    expect(String(await stored(name))).toBe(db + timeout + cache);
+  });
+
+  it('has a conflict if two users add the same key', async () => {
+    const name = 'prod/twice.json';
+    await config.put(name, limitsText(10, 1));
+    const page = await open(`/config/${name}`);
+    await review(page, limitsText(10, 1).replace('{\n', '{\n  "max": 1,\n'));
+    await config.put(name, limitsText(10, 1).replace('  "burst', '  "max": 2,\n  "burst'), { author: 'ben' });
+    await sees(page, 'You and ben both added max');
+    await press(page, 'Keep my changes');
+    await publish(page, 3);
+    expect(String(await stored(name)).match(/"max": \d/g)).toEqual(['"max": 1']);
+  });
+
+  it('restores the changes that were discarded in a conflict', async () => {
+    await config.put('prod/regret', 'old');
+    const page = await open('/config/prod/regret');
+    await review(page, 'mine');
+    await config.put('prod/regret', 'theirs');
+    await press(page, 'Discard my changes');
+    expect(await editorText(editorOf(page))).toBe('theirs');
+    await press(page, 'Redo changes');
+    await sees(page, 'published version 2 while you were editing');
+    expect(await editorText(editorOf(page))).toBe('mine');
+  });
+
   it('is published once if the response is lost and the request is retried', async () => {
     await config.put('prod/lost', 'old');
     const page = await open('/config/prod/lost');
@@ -136,6 +180,7 @@ describeInBrowser('a document in the console', (visit) => {
     });
     await press(page, 'Publish version 2');
     await sees(page, 'It is unknown whether version 2 was published');
+    expect(await page.getByLabel('Comment').isDisabled()).toBe(true);
     await press(page, 'Retry');
     await page.waitForURL(/view=history/);
     expect(sent).toEqual([sent[0], sent[0]]);

@@ -14,6 +14,7 @@ import {
   sees,
   setEditorText,
 } from './in-browser.js';
+import { holdWrites, loseWrite } from './requests.js';
 
 describeInBrowser('raw keys, roles and tokens in the console', (visit) => {
   let cluster: TestCluster;
@@ -105,6 +106,78 @@ describeInBrowser('raw keys, roles and tokens in the console', (visit) => {
     await press(page, 'Compare changes');
     await press(page, 'Continue editing');
     await expectFocusInView(page);
+  });
+
+  it('restores a value that was discarded in a conflict, and saves no conflict markers', async () => {
+    await put('app/regret', 'old');
+    const page = await (await visit(cluster.endpoints)).open('/keys?key=app/regret&view=edit');
+    await logIn(page, 'ann');
+    await type(page, 'mine');
+    await put('app/regret', 'theirs');
+    await press(page, 'Compare changes');
+    await press(page, 'Discard my changes');
+    await press(page, 'Redo changes');
+    await press(page, 'Compare changes');
+    await press(page, 'Continue editing');
+    await sees(page, 'resolve this conflict');
+    expect(await editorText(page.getByRole('textbox', { name: 'Value' }))).toMatch(/\nmine\n.*\ntheirs\n/);
+    expect(await page.getByRole('button', { name: 'Save' }).isDisabled()).toBe(true);
+  });
+
+  it('locks a key and a password after a lost request, so that Retry saves what is shown', async () => {
+    await root.auth.addUser('dan', { password: 'password of dan' });
+    const page = await (await visit(cluster.endpoints)).open('/keys?view=new');
+    await logIn(page, 'boss');
+    await type(page, 'lost', 'Key');
+    await type(page, 'first');
+    await loseWrite(page, '**/api/v1/key');
+    await press(page, 'Create key');
+    await sees(page, 'It is unknown whether');
+    await type(page, 'second');
+    expect(await editorText(page.getByRole('textbox', { name: 'Value' }))).toBe('first');
+    expect(await page.getByRole('textbox', { name: 'Key', exact: true }).isDisabled()).toBe(true);
+    await press(page, 'Retry');
+    await page.waitForURL(/key=lost/);
+    expect(await stored('lost')).toEqual({ text: 'first' });
+
+    await page.goto('/access?user=dan');
+    await page.getByLabel('New password').fill('the first password');
+    await loseWrite(page, '**/users/dan/password');
+    await page.keyboard.press('Enter');
+    await sees(page, 'It is unknown whether');
+    expect(await page.getByLabel('New password').isDisabled()).toBe(true);
+    await expectAccessible(page);
+    await press(page, 'Retry');
+    await page.getByRole('dialog').waitFor({ state: 'detached' });
+    await root.auth.login('dan', 'the first password');
+  });
+
+  it('keeps a dialog open during its write, and locked until the outcome is known', async () => {
+    const page = await (await visit(cluster.endpoints)).open('/access?view=tokens');
+    const [dialog, name] = [page.getByRole('dialog'), page.getByRole('textbox', { name: 'Name' })];
+    await logIn(page, 'boss');
+    await press(page, 'New token');
+    await name.fill('first');
+    await page.route('**/api/v1/tokens', (route) => route.fulfill({ status: 400, json: { message: 'no' } }), {
+      times: 1,
+    });
+    await page.keyboard.press('Enter');
+    await sees(dialog, 'Nothing was changed');
+    await name.and(page.locator(':focus')).waitFor();
+
+    await loseWrite(page, '**/api/v1/tokens');
+    await page.keyboard.press('Enter');
+    await sees(dialog, 'It is unknown whether');
+    expect(await name.isDisabled()).toBe(true);
+    const release = await holdWrites(page, '**/api/v1/tokens');
+    await press(dialog, 'Retry');
+    await dialog.getByRole('button', { name: /Cancel|Close/, disabled: true }).click({ force: true });
+    for (let presses = 0; presses < 3; presses++) await page.keyboard.press('Escape');
+    await dialog.waitFor();
+    release();
+    await sees(dialog, 'Token first was created');
+    await page.keyboard.press('Escape');
+    await page.locator('dialog').waitFor({ state: 'detached' });
   });
 
   it("shows a new token's secret once, revokes it, and ends a copy of the session at logout", async () => {

@@ -4,8 +4,10 @@ import { Network } from '../chaos/network.js';
 import { Relay } from '../clients/ways/relay.js';
 import { TestCluster } from '../support/cluster.js';
 import { freePorts } from '../support/ports.js';
+import { until } from '../support/until.js';
 import { plainHost } from './browser.js';
-import { describeInBrowser, expectAccessible, press, sees } from './in-browser.js';
+import { describeInBrowser, expectAccessible, press, review, sees } from './in-browser.js';
+import { holdWrites } from './requests.js';
 
 describeInBrowser('the console stays up to date', (visit) => {
   let cluster: TestCluster;
@@ -107,6 +109,51 @@ describeInBrowser('the console stays up to date', (visit) => {
     await sees(orphan, /^Live$/);
     await page.keyboard.type('gm');
     await sees(page, 'All members are up to date');
+  });
+
+  it('and publishes once if the leader changes during a publication', async () => {
+    const { config } = cluster.client();
+    const visitor = await visit(cluster.endpoints);
+    /** The leader is paused just before the request leaves the browser, so that it cannot commit it. */
+    const publishAndKill = async (leader: string, through: string, key: string) => {
+      const page = await visitor.open(`http://${cluster.member(through).client}/config/prod/${key}`);
+      await review(page, 'new');
+      const release = await holdWrites(page, '**/api/v1/documents/prod');
+      await press(page, 'Publish version 1');
+      await sees(page, 'Publishing…');
+      await cluster.signal(leader, 'SIGSTOP');
+      release();
+      await cluster.kill(leader);
+      return page;
+    };
+
+    // A follower passes the write on to the next leader.
+    const first = await cluster.leader();
+    const page = await publishAndKill(first, cluster.others(first)[0] ?? '', 'through-follower');
+    await cluster.leader();
+    const retry = page.locator('form').getByRole('button', { name: 'Retry', disabled: false });
+    await until(
+      'the page shows the new version',
+      async () => {
+        // On a slow host, the election outlasts the request. The button disappears if the write is then applied.
+        await retry.evaluateAll((buttons) => buttons[0]?.click());
+        return page.getByText('Version 1, published').isVisible();
+      },
+      60_000,
+    );
+    cluster.boot(first);
+
+    // The leader's own page cannot know the outcome, and retries once that member is back.
+    const second = await cluster.leader();
+    const orphan = await publishAndKill(second, second, 'through-leader');
+    await sees(orphan, 'It is unknown whether version 1 was published');
+    expect(await orphan.getByLabel('Comment').isDisabled()).toBe(true);
+    cluster.boot(second);
+    await cluster.leader();
+    await press(orphan.locator('form'), 'Retry');
+    await sees(orphan, 'Version 1, published');
+    for (const key of ['through-follower', 'through-leader'])
+      expect((await config.history(`prod/${key}`)).map((each) => each.text())).toEqual(['new']);
   });
 
   it('and transfers leadership', async () => {

@@ -280,11 +280,27 @@ describeInBrowser('configuration management in the console', (visit) => {
     await bob.goto(`/proposals/${new URL(ann.url()).searchParams.get('id')}`);
     await bob.waitForURL(ann.url());
     await press(bob, 'Reject');
+    await sees(bob, 'the cluster discards the proposed content');
     await bob.getByLabel('Reason').fill(markup);
     await press(bob.getByRole('dialog'), 'Reject');
     await sees(ann.locator('h1'), 'was rejected');
     await sees(ann, `Rejected by bob: ${markup}`);
     await follow(bob, 'Overview');
     await sees(bob, 'Nothing needs attention');
+
+    // The author has the text back as a draft, unless it was a secret.
+    await sees(ann, 'Your text is kept in this tab');
+    await expectAccessible(ann);
+    await ann.goBack();
+    expect(await editorText(ann.getByLabel('Content of rate'))).toBe('too high');
+    await ann.getByLabel('Secret').check();
+    await review(ann, 'hush');
+    await press(ann, 'Propose change');
+    await sees(ann, 'Withdraw');
+    await bob.goto(ann.url());
+    await confirm(bob, 'Reject');
+    await sees(ann.locator('h1'), 'was rejected');
+    await follow(ann, 'bank/rate');
+    expect(await editorText(ann.getByLabel('Content of rate'))).toBe(markup);
   });
 });

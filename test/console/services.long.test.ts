@@ -6,7 +6,8 @@ import { type InstanceData, type QuorateClient, ServicePicker } from '../../src/
 import { TestCluster } from '../support/cluster.js';
 import { HttpApi } from '../support/http-api.js';
 import { freePorts } from '../support/ports.js';
-import { describeInBrowser, expectAccessible, press, sees } from './in-browser.js';
+import { confirm, describeInBrowser, expectAccessible, press, sees } from './in-browser.js';
+import { holdWrites, loseWrite } from './requests.js';
 
 describeInBrowser('services in the console', (visit) => {
   let cluster: TestCluster;
@@ -166,6 +167,42 @@ describeInBrowser('services in the console', (visit) => {
     await sees(dialog, 'It is unknown whether');
     await press(dialog, 'Retry');
     await sees(page, 'Its only instance is out of service.');
+  });
+
+  it('shows the progress of a batch, warns before a reload, and stops on request', async () => {
+    for (let n = 1; n <= 5; n++) await register('fleet', `f-${n}`);
+    const page = await open('/services/prod/fleet');
+    const dialog = page.getByRole('dialog');
+    const warnsOfReload = () => page.evaluate('!dispatchEvent(new Event("beforeunload", { cancelable: true }))');
+    await sees(page, 'f-5');
+    await page.getByLabel('Select all').check();
+    await loseWrite(page, '**/f-2/status');
+    const release = await holdWrites(page, '**/f-3/status');
+    await confirm(page, 'Take out of service');
+    await sees(dialog, /Completed 1 of 5 instances.*Retrying is safe/);
+    await press(dialog, 'Retry');
+    await sees(dialog, 'Completed 2 of 5 instances');
+    expect(await warnsOfReload()).toBe(true);
+    await expectAccessible(page);
+    await press(dialog, 'Stop');
+    release();
+    await sees(dialog, 'You stopped the change');
+    await sees(dialog, 'Completed 3 of 5 instances');
+    await press(dialog, 'Close');
+    expect(await statuses('fleet')).toEqual(['DOWN', 'DOWN', 'DOWN', 'UP', 'UP']);
+    expect(await warnsOfReload()).toBe(false);
+  });
+
+  it('brings the error into view when settings are published during a freeze', async () => {
+    await client.config.policies.freeze('frozen', { until: '+1h', reason: 'sale' });
+    onTestFinished(() => client.config.policies.unfreeze('frozen'));
+    const page = await open('/services/frozen/cart?view=settings');
+    await press(page, 'Add check');
+    await press(page, 'Publish settings');
+    const box = await page.getByRole('alert').filter({ hasText: 'Nothing was changed' }).boundingBox();
+    expect(box?.y).toBeGreaterThan(0);
+    expect(Math.floor((box?.y ?? 0) + (box?.height ?? 0))).toBeLessThanOrEqual(800);
+    await expectAccessible(page);
   });
 
   it("keeps another operator's status override when a drain is undone", async () => {
