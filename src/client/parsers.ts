@@ -14,17 +14,20 @@ import { decodeTextFile } from '../base/system/text-file.js';
 import { type ConfigDocument, checkHasValue } from './config/document.js';
 import { exactNumber, parseExactJson } from './config/exact-json.js';
 
+const yamlValues = cached((text) => {
+  const node = onlySection(readYaml(text).filter((each) => !isNull(each)));
+  return node === undefined ? null : plain(node);
+});
+const tomlValues = cached((text) => plain(readToml(text)));
+
 /** Parses YAML 1.2, with anchors and merge keys. Returns null for an empty document. */
 export function parseYaml(document: ConfigDocument): unknown {
-  return parsing(document, (text) => {
-    const node = onlySection(readYaml(text).filter((each) => !isNull(each)));
-    return node === undefined ? null : plain(node);
-  });
+  return parsing(document, (text) => yamlValues(document, text));
 }
 
 /** Parses TOML. Dates and times become RFC 3339 strings, because a Date would lose microseconds and the offset. */
 export function parseToml(document: ConfigDocument): unknown {
-  return parsing(document, (text) => plain(readToml(text)));
+  return parsing(document, (text) => tomlValues(document, text));
 }
 
 /** Parses Java properties into a flat object of strings: `server.port=80` is `{ 'server.port': '80' }`. */
@@ -56,6 +59,20 @@ function parsing<Value>(document: ConfigDocument, parse: (text: string) => Value
     if (error instanceof SyntaxError) throw new SyntaxError('the document is not JSON', { cause: error });
     throw error instanceof Malformed ? new SyntaxError(`the document ${error.message}`, { cause: error }) : error;
   }
+}
+
+/**
+ * A binding parses all its documents after each change, so a value is kept for as long as its document. Each call gets
+ * a copy, because a schema may modify its input. The text is compared, because a caller may have modified the bytes.
+ */
+function cached(parse: (text: string) => unknown): (document: ConfigDocument, text: string) => unknown {
+  const results = new WeakMap<ConfigDocument, { readonly text: string; readonly value: unknown }>();
+  return (document, text) => {
+    const known = results.get(document);
+    const result = known?.text === text ? known : { text, value: parse(text) };
+    results.set(document, result);
+    return structuredClone(result.value);
+  };
 }
 
 /** Rejects a file with several `---` sections. They usually belong to Spring profiles, and a binding has no profile. */
