@@ -49,6 +49,8 @@ export class SyncDirectory {
   private hasOldLink = false;
   /** The files of the generations on disk, so that a change reads no manifest. */
   private readonly generations = new Map<string, Files>();
+  /** The files that the last install() has hard-linked instead of writing them. */
+  private shared: ReadonlySet<string> = new Set();
 
   private constructor(
     /** The absolute path. */
@@ -161,7 +163,7 @@ export class SyncDirectory {
       this.at([...before.keys()].some((file) => file.startsWith(`${name}/`)) ? linkTarget(name) : name);
     try {
       const files = filesOf(stored.documents, this.scope.prefix);
-      await writeGeneration(this.at(stagedName), files, {
+      this.shared = await writeGeneration(this.at(stagedName), files, {
         durable: true,
         permissions: this.permissions,
         existing,
@@ -270,10 +272,11 @@ export class SyncDirectory {
   /** Replaces identical files with symlinks. This waits for the commit, because reverting would delete them. */
   private async adopt(generation: string): Promise<void> {
     const names = new Set(await readdir(this.at(generation)));
-    const candidates = (await this.foreignNames()).filter((name) => names.has(name));
+    const entries = await readdir(this.path, { withFileTypes: true });
+    const candidates = entries.filter((each) => names.has(each.name) && !each.isSymbolicLink());
     const files = await this.filesIn(generation);
     const staged = this.at(stagedName);
-    for (const name of candidates) {
+    for (const { name } of candidates) {
       if ((await findDifference(this.path, name, files)) !== undefined) continue;
       // A symlink cannot be renamed over a directory.
       if (await this.isDirectory(name)) await rename(this.at(name), staged);
@@ -294,7 +297,7 @@ export class SyncDirectory {
   private async remove(generation: string): Promise<void> {
     const files = await this.filesIn(generation);
     this.generations.delete(generation);
-    if ((await this.isDirectory(generation)) && !(await removeGeneration(this.at(generation), files))) {
+    if ((await this.isDirectory(generation)) && !(await removeGeneration(this.at(generation), files, this.shared))) {
       const kept = this.at(generation.replace('..gen', `${stateName}/kept`));
       await rename(this.at(generation), kept);
       this.warn(`files that this sync did not write were moved to ${kept}`);

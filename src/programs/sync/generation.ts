@@ -1,13 +1,17 @@
 /** Writes, verifies and removes one complete set of files. Symlinks are never followed. */
 
-import { constants } from 'node:fs';
-import { chmod, chown, link, lstat, mkdir, open, readdir, readFile, rm, rmdir } from 'node:fs/promises';
+import { constants, readFile } from 'node:fs';
+import { chmod, chown, link, lstat, mkdir, open, readdir, rm, rmdir, unlink } from 'node:fs/promises';
 import path from 'node:path';
+import { promisify } from 'node:util';
 import { makeDirectory } from '../../base/system/make-directory.js';
 import { syncDirectory } from '../../base/system/sync-directory.js';
 import type { ConfigDocument } from '../../client/config/document.js';
 import type { Files } from './file-paths.js';
 import { applyPermissions, isCustom, type Permissions } from './permissions.js';
+
+/** For small files, this takes much less CPU time than the version in `fs/promises`, which creates a FileHandle. */
+const readBytes = promisify(readFile);
 
 interface WriteOptions {
   readonly durable: boolean;
@@ -18,17 +22,20 @@ interface WriteOptions {
   readonly existingDirectory?: (name: string) => string;
 }
 
-/** Replaces `root` with a new directory that contains the files. */
-export async function writeGeneration(root: string, files: Files, options: WriteOptions): Promise<void> {
+/** Replaces `root` with a new directory that contains the files. Returns the names of those that were kept. */
+export async function writeGeneration(root: string, files: Files, options: WriteOptions): Promise<Set<string>> {
   const { durable, permissions } = options;
   await rm(root, { recursive: true, force: true });
   await mkdir(root, { mode: 0o755 });
   const directories = new Set([root]);
+  const kept = new Set<string>();
   for (const [name, document] of files) {
     const file = path.join(root, name);
     if (!directories.has(path.dirname(file))) await makeDirectory(path.dirname(file), 0o755);
     for (let at = path.dirname(file); !directories.has(at); at = path.dirname(at)) directories.add(at);
     const isKept = await linkIfEqual(options.existing?.(name, document), file, document);
+    if (isKept) kept.add(name);
+    if (isKept && !isCustom(permissions)) continue;
     const handle = await (isKept ? openFile(file) : open(file, 'wx', isPrivate(document, permissions) ? 0o600 : 0o644));
     try {
       await applyPermissions(handle, document.secret === true, permissions);
@@ -46,6 +53,7 @@ export async function writeGeneration(root: string, files: Files, options: Write
     else if (existing !== undefined) await copyAccess(existing, directory);
     if (durable) await syncDirectory(directory);
   }
+  return kept;
 }
 
 /** Applies options that may have changed since the files were written. */
@@ -74,14 +82,25 @@ export async function findDifference(root: string, name: string, files: Files): 
   return undefined;
 }
 
-/** Removes the files that are still as they were written. Returns false if anything else remains. */
-export async function removeGeneration(root: string, files: Files, below = ''): Promise<boolean> {
+/**
+ * Removes the files that are still as they were written. Returns false if anything else remains.
+ * @param shared the files that were hard-linked with the generation that stays. They need no comparison while that link
+ * exists, because it preserves any edit.
+ */
+export async function removeGeneration(
+  root: string,
+  files: Files,
+  shared: ReadonlySet<string>,
+  below = '',
+): Promise<boolean> {
   let isEmpty = true;
   for (const entry of await readdir(path.join(root, below), { withFileTypes: true })) {
     const name = below + entry.name;
+    const file = path.join(root, name);
     const document = files.get(name);
-    if (entry.isDirectory()) isEmpty = (await removeGeneration(root, files, `${name}/`)) && isEmpty;
-    else if (document && (await matches(path.join(root, name), document))) await rm(path.join(root, name));
+    if (entry.isDirectory()) isEmpty = (await removeGeneration(root, files, shared, `${name}/`)) && isEmpty;
+    else if (shared.has(name) && (await lstat(file)).nlink > 1) await unlink(file);
+    else if (document && (await matches(file, document))) await unlink(file);
     else isEmpty = false;
   }
   if (isEmpty) await rmdir(path.join(root, below));
@@ -116,5 +135,5 @@ async function linkIfEqual(existing: string | undefined, file: string, document:
 
 async function matches(file: string, { value }: ConfigDocument): Promise<boolean> {
   const stats = await lstat(file).catch(() => undefined);
-  return stats?.isFile() === true && stats.size === value.length && (await readFile(file)).equals(value);
+  return stats?.isFile() === true && stats.size === value.length && (await readBytes(file)).equals(value);
 }
