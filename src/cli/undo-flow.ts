@@ -1,6 +1,7 @@
 /** The common part of `config rollback` and `undo`: preview, confirm, and carry out exactly what was shown. */
 
 import type { Command } from 'commander';
+import { inOrder } from '../base/async/concurrently.js';
 import { QuorateError } from '../base/errors.js';
 import type { Undone, UndoOptions, UndoPlan, UndoStep } from '../client/index.js';
 import { confirmed } from '../terminal/auth/prompts.js';
@@ -111,9 +112,9 @@ function questionOf(plan: UndoPlan, taken: readonly UndoStep[]): string {
 }
 
 async function show(plan: UndoPlan, { diff }: UndoFlags, { client }: Session, terminal: Terminal): Promise<void> {
-  for (const step of plan.steps) {
+  const withDiff = async (step: UndoStep) => ({ step, text: diff && (await stepDiff(client.config, step, terminal)) });
+  for await (const { step, text } of inOrder(plan.steps, withDiff)) {
     terminal.write(`${stepText(step)}\n`);
-    const text = diff && (await stepDiff(client.config, step, terminal));
     if (text) writeContent(terminal, `${text}\n`);
   }
   for (const line of leftLines(plan)) terminal.write(`${line}\n`);

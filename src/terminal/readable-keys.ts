@@ -15,7 +15,6 @@ export async function readableKeys(
     ...options,
     keysOnly: true,
     readableOnly: true,
-    pageSize: 1_000,
   }))
     if (keys.push(key) === maxReadableKeys) break;
   return keys;

@@ -34,6 +34,12 @@ export async function concurrently<Item, Result>(
   return results;
 }
 
+/** Like `concurrently`, for results that are used as they arrive. Only one batch of them is held at a time. */
+export async function* inOrder<Item, Result>(items: readonly Item[], work: (item: Item) => Promise<Result>) {
+  for (let at = 0; at < items.length; at += maxInFlight)
+    yield* await Promise.all(items.slice(at, at + maxInFlight).map(work));
+}
+
 /** Caches a lookup by its argument. */
 export function memoized<Key, Result>(lookUp: (key: Key) => Result): (key: Key) => Result {
   const results = new Map<Key, { readonly result: Result }>();

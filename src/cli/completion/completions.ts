@@ -81,7 +81,7 @@ async function documents({ config }: QuorateClient, typed: string): Promise<stri
   if (!typed.includes('/')) return (await config.namespaces()).map(({ name }) => `${name}/`);
   const { namespace, key } = documentPrefix(typed);
   const names: string[] = [];
-  for await (const { name } of config.list(namespace, { prefix: key, keysOnly: true, pageSize: 1_000 })) {
+  for await (const { name } of config.list(namespace, { prefix: key, keysOnly: true })) {
     names.push(name.slice(0, name.indexOf('/', typed.length) + 1) || name);
     if (names.length === maxDocuments) break;
   }

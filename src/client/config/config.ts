@@ -3,6 +3,7 @@
 import { present } from '../../base/assert.js';
 import { plainCopy, type ValueCopy } from '../../base/documents/value-copy.js';
 import { QuorateError } from '../../base/errors.js';
+import { limits } from '../../base/limits.js';
 import {
   type ConsumerIn,
   type ConsumersResponse,
@@ -111,7 +112,7 @@ export interface ListOptions extends ReadOptions, ForAllOption {
   readonly keysOnly?: boolean | undefined;
   /** Omits the documents that the caller may not read, instead of failing with PERMISSION_DENIED. */
   readonly readableOnly?: boolean | undefined;
-  /** The number of documents per page, at most 1,000. Default: 100. */
+  /** The number of documents per page, at most 1,000. Default: 1,000 for `list`, and 100 for `listPage`. */
   readonly pageSize?: number | undefined;
 }
 
@@ -327,9 +328,10 @@ export class ConfigClient {
   async *list(namespace: string, options?: ListOptions): AsyncGenerator<ConfigDocument, void, undefined> {
     // Use the same consumer identity for all pages. Otherwise the listing could include only part of a release.
     const consumer = this.connection.consumer.message(namespace, options);
+    const pageSize = options?.pageSize ?? limits.pageItems;
     let pageToken: string | undefined;
     do {
-      const page: ConfigPage = await this.pageFor(consumer, namespace, { ...options, pageToken });
+      const page: ConfigPage = await this.pageFor(consumer, namespace, { ...options, pageSize, pageToken });
       yield* page.documents;
       pageToken = page.nextPageToken;
     } while (pageToken !== undefined);

@@ -1,4 +1,5 @@
 /** Shows one entry of the timeline in full. The diffs come from the documents' history, so the timeline stores no values. */
+import { concurrently } from '../../../base/async/concurrently.js';
 import { reasonOf } from '../../../client/errors.js';
 import type { Change, ChangedDocument, ConfigDocument, QuorateClient } from '../../../client/index.js';
 import { type Difference, difference, diffText } from '../../../terminal/output/diff-text.js';
@@ -12,10 +13,14 @@ type Compared = ChangedDocument & { readonly diff?: Difference; readonly withhel
 
 export type DetailedChange = Omit<Change, 'documents'> & { readonly documents: Compared[] };
 
-export async function withDiffs(client: QuorateClient, change: Change): Promise<DetailedChange> {
-  const documents: Compared[] = [];
-  for (const each of change.documents) documents.push({ ...each, ...(await compare(client, change.namespace, each)) });
-  return { ...change, documents };
+/** The documents of all entries share one limit of requests, whether an entry has one document or a hundred. */
+export async function withDiffs(client: QuorateClient, changes: readonly Change[]): Promise<DetailedChange[]> {
+  const wanted = changes.flatMap(({ namespace, documents }) => documents.map((document) => ({ namespace, document })));
+  const compared = await concurrently(wanted, async ({ namespace, document }) => ({
+    ...document,
+    ...(await compare(client, namespace, document)),
+  }));
+  return changes.map((change) => ({ ...change, documents: compared.splice(0, change.documents.length) }));
 }
 
 async function compare(client: QuorateClient, namespace: string, document: ChangedDocument) {

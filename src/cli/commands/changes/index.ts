@@ -1,4 +1,5 @@
 import { type Command, InvalidArgumentError, Option } from 'commander';
+import { present } from '../../../base/assert.js';
 import { type ChangeKind, changeKinds, omissions } from '../../../base/change-kinds.js';
 import { reasonOf } from '../../../client/errors.js';
 import type { Change, ChangeQuery } from '../../../client/index.js';
@@ -88,7 +89,8 @@ Examples:
 
 async function showEntry(id: number, { limit }: Options, session: Session, terminal: Terminal): Promise<void> {
   const { client, format, printResult } = session;
-  const change = await withDiffs(client, await client.changes.get(id));
+  const [detailed] = await withDiffs(client, [await client.changes.get(id)]);
+  const change = present(detailed, 'every entry has details');
   if (format) return printResult(change, String);
   const { group, groupSize } = change;
   const { changes = [], more = false } = groupSize > 1 ? await newest(client, { group }, limit) : {};
@@ -108,8 +110,7 @@ async function showListing(listing: Listing, { diff }: Options, session: Session
   const { changes } = listing;
   if (changes.length === 0) return printResult(listing, () => 'no changes');
   if (!diff) return printResult(listing, () => changeTable(changes));
-  const detailed = [];
-  for (const change of changes) detailed.push(await withDiffs(client, change));
+  const detailed = await withDiffs(client, changes);
   if (format) printResult({ ...listing, changes: detailed }, String);
   else writeContent(terminal, detailed.map((change) => detailsText(change, terminal)).join('\n'));
 }
@@ -119,8 +120,7 @@ async function follow(listing: Listing, options: Options, session: Session, term
   let hasHeader = false;
   const print = async (changes: readonly Change[]) => {
     if (format || options.diff)
-      for (const change of changes) {
-        const shown = options.diff ? await withDiffs(client, change) : change;
+      for (const shown of options.diff ? await withDiffs(client, changes) : changes) {
         if (format) terminal.write(`${eventText(format, shown)}\n`);
         else writeContent(terminal, `${detailsText(shown, terminal)}\n`);
       }

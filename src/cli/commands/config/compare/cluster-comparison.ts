@@ -2,8 +2,10 @@
  * Compares a namespace with one in another cluster. Members never connect to other clusters, so the CLI reads both and
  * applies the members' own rules for comparing and copying.
  */
+
 import { hash } from 'node:crypto';
 import { present } from '../../../../base/assert.js';
+import { inOrder } from '../../../../base/async/concurrently.js';
 import { QuorateError } from '../../../../base/errors.js';
 import { reasonOf } from '../../../../client/errors.js';
 import type {
@@ -22,7 +24,6 @@ import {
   type Direction,
   layerConflict,
 } from '../../../../server/config/compare/copied-content.js';
-import { inOrder } from './document-diffs.js';
 import type { End, Ends } from './ends.js';
 
 interface Version extends Comparable {
@@ -155,7 +156,7 @@ async function matching({ config, namespace }: End, pattern: string): Promise<Ma
     const document = await config.get({ namespace, key: pattern });
     return document ? found.set(pattern, document) : found;
   }
-  const options = { prefix: pattern.slice(0, -1), keysOnly: true, pageSize: 1_000 };
+  const options = { prefix: pattern.slice(0, -1), keysOnly: true };
   for await (const document of config.list(namespace, options)) found.set(document.key, document);
   return found;
 }

@@ -1,4 +1,5 @@
 import { Argument, type Command, Option } from 'commander';
+import { inOrder } from '../../../../base/async/concurrently.js';
 import { layerModes, partToCopy } from '../../../../base/documents/layer-modes.js';
 import { QuorateError } from '../../../../base/errors.js';
 import { limits } from '../../../../base/limits.js';
@@ -29,7 +30,7 @@ import {
   type StepOptions,
 } from '../releases/rollout-options.js';
 import { type PlannedCopy, type PlanOptions, planCopy } from './copy-plan.js';
-import { diffOf, inOrder, patchText } from './document-diffs.js';
+import { diffOf, patchText } from './document-diffs.js';
 import { type Ends, sourceContextOption, withEnds } from './ends.js';
 import { routeOf } from './route.js';
 import { hasEmptySide, keysArgument, type Selection, selectionOf, warnIfRestricted } from './selection.js';

@@ -1,11 +1,12 @@
 /** `config diff SOURCE TARGET`. */
 
+import { inOrder } from '../../../../base/async/concurrently.js';
 import type { ComparedDocument } from '../../../../client/index.js';
 import { writeContent } from '../../../../terminal/output/printable.js';
 import { counted, escapeControls, table } from '../../../../terminal/output/table.js';
 import type { Session } from '../../../../terminal/session.js';
 import type { Terminal } from '../../../../terminal/terminal.js';
-import { diffOf, inOrder, notesOf, patchText, sidesOf } from './document-diffs.js';
+import { diffOf, notesOf, patchText, sidesOf } from './document-diffs.js';
 import type { Ends } from './ends.js';
 import { routeOf } from './route.js';
 import { type Differences, hasEmptySide, type Selection, warnIfRestricted } from './selection.js';

@@ -6,8 +6,6 @@ import type { Terminal } from '../../../../terminal/terminal.js';
 import { notFound } from '../../../not-found.js';
 import type { End, Ends } from './ends.js';
 
-const concurrentDiffs = 16;
-
 export interface Side extends End {
   readonly key: string;
   /** Undefined if the document does not exist. */
@@ -69,10 +67,4 @@ export function notesOf({ state, differences }: ComparedDocument, [before, after
     differences.includes('layers') && `layers or merge rules differ: ${both(({ layers }) => layers.join(' '))}`,
     ...sides.map(({ label, stored }) => stored?.openRelease && `release ${stored.openRelease} is open in ${label}`),
   ].filter((note) => typeof note === 'string');
-}
-
-/** Yields the result for each item in order, with a bounded number of lookups in flight. */
-export async function* inOrder<Item, Result>(items: readonly Item[], lookUp: (item: Item) => Promise<Result>) {
-  for (let at = 0; at < items.length; at += concurrentDiffs)
-    yield* await Promise.all(items.slice(at, at + concurrentDiffs).map(lookUp));
 }
