@@ -16,10 +16,15 @@ import { springDifferences } from './spring-differences.js';
 import { mergeForSpring } from './spring-merge.js';
 import { asSpringReads } from './spring-names.js';
 
-type Outcome = Pick<MergeResult, 'removed' | 'springDiffers' | 'quotedKeys'> & { readonly text: string };
+export interface Merged extends MergeResult {
+  /** The tree that was written, if it was written as YAML. */
+  readonly yaml?: Node | undefined;
+}
+
+type Outcome = Pick<Merged, 'yaml' | 'removed' | 'springDiffers' | 'quotedKeys'> & { readonly text: string };
 
 /** @param layers ordered from lowest to highest precedence */
-export function merge(document: JobDocument, layers: readonly JobDocument[]): MergeResult {
+export function merge(document: JobDocument, layers: readonly JobDocument[]): Merged {
   const asRead = readingBeside([...layers, document]);
   const own = asRead(document);
   const parts = [...layers.map(asRead), own].filter((part) => !isBlank(part));
@@ -70,6 +75,7 @@ function mergeWithPatchRules(parts: readonly JobDocument[], format: Format): Out
   const text = serialize([result], format);
   return {
     text,
+    yaml: format === 'YAML' ? result : undefined,
     removed,
     springDiffers: differences(result, parts, format),
     quotedKeys: format === 'YAML' ? quoted : [],

@@ -6,6 +6,7 @@ import { declaredFormat } from '../base/documents/content-type.js';
 import { QuorateError } from '../base/errors.js';
 import { readJson } from '../base/formats/json.js';
 import { type Node, NULL, stringOf } from '../base/formats/node.js';
+import { readsBack } from '../base/formats/yaml-writer.js';
 import { limits } from '../base/limits.js';
 import type {
   Candidate,
@@ -19,8 +20,9 @@ import type {
   JobSchema,
   MergeResult,
 } from './jobs.js';
-import { merge } from './merge.js';
+import { type Merged, merge } from './merge.js';
 import { origins } from './origins.js';
+import { cacheKeyOf, type Outcome, type OutcomeCache } from './outcome-cache.js';
 import { formatOf, isStructured, keepParsed, nodesOf, previousNodesOf, textOf, withDocumentName } from './reading.js';
 import { CompiledSchema } from './schema.js';
 import { failuresOf, findViolation } from './schema-violation.js';
@@ -41,11 +43,15 @@ const context = createContext();
 export function runJob<Kind extends JobKind>(
   { kind, input }: JobRequest<Kind>,
   timeout: number = limits.contentJobMs,
+  cache?: OutcomeCache,
 ): JobResponse<Kind> {
   try {
     activity = 'parsing the documents';
-    context.job = () => jobs[kind](input);
-    return { output: timed.runInContext(context, { timeout }) };
+    const added = new Map<string, Outcome>();
+    context.job = () => jobs[kind](input, cache && { get: (key) => cache.get(key), added });
+    const output = timed.runInContext(context, { timeout });
+    for (const [key, outcome] of added) cache?.add(key, outcome);
+    return { output };
   } catch (error) {
     const { reason, message, metadata } = isTimeout(error) ? timeoutError(timeout) : toJobError(error);
     return { reason, message, metadata };
@@ -73,39 +79,71 @@ function timeoutError(timeout: number): QuorateError {
   );
 }
 
-const jobs: { readonly [Kind in JobKind]: (input: JobInput<Kind>) => JobOutput<Kind> } = {
+/** A job does not change the cache itself, because a timeout can interrupt it between any two statements. */
+interface CacheView extends Pick<OutcomeCache, 'get'> {
+  readonly added: Map<string, Outcome>;
+}
+
+const jobs: { readonly [Kind in JobKind]: (input: JobInput<Kind>, cache?: CacheView) => JobOutput<Kind> } = {
   publication,
   refusals: rejections,
   misfits,
   origins,
 };
 
-function publication(candidates: readonly Candidate[]): Map<string, MergeResult> {
+function publication(candidates: readonly Candidate[], cache?: CacheView): Map<string, MergeResult> {
   const finished = new Map<string, JobDocument>();
   const results = new Map<string, MergeResult>();
   const isLayer = new Set(candidates.flatMap(({ layers = [] }) => layers));
   for (const candidate of candidates) {
-    const { name, layers, schemas } = candidate;
-    activity = `merging ${name}`;
-    const result =
-      layers &&
-      merge(
-        candidate,
-        layers.map((layer) => present(finished.get(layer), 'layers precede their dependents')),
-      );
-    if (result && result.value.length > limits.configValueBytes)
-      throw new QuorateError(
-        'VALUE_TOO_LARGE',
-        `${name} would be ${result.value.length} bytes after merging its layers; ` +
-          `the limit is ${limits.configValueBytes}`,
-      );
-    const document = { ...candidate, value: result?.value ?? candidate.value };
-    if (schemas && isLayer.has(name) && isChecked(document, schemas)) keepParsed(document);
-    if (schemas) check(document, schemas);
+    const { name } = candidate;
+    const layers = (candidate.layers ?? []).map((each) =>
+      present(finished.get(each), 'layers precede their dependents'),
+    );
+    const { result } = cached(cache, candidate, layers, () => mergeAndCheck(candidate, layers, isLayer.has(name)));
     if (result) results.set(name, result);
-    finished.set(name, document);
+    // A layer keeps its identity, and with it its parsed form, also if the caller passes it to several jobs.
+    finished.set(name, result ? { ...candidate, value: result.value } : candidate);
   }
   return results;
+}
+
+/** The time that a confidential document takes must not confirm a guess of its content. */
+function cached(
+  cache: CacheView | undefined,
+  candidate: Candidate,
+  layers: readonly JobDocument[],
+  work: () => Outcome,
+) {
+  if (!cache || candidate.confidential || !(candidate.layers ?? candidate.schemas)) return work();
+  const key = cacheKeyOf(candidate, layers);
+  const outcome = cache.get(key) ?? work();
+  cache.added.set(key, outcome);
+  return outcome;
+}
+
+function mergeAndCheck(candidate: Candidate, layers: readonly JobDocument[], isLayer: boolean): Outcome {
+  const { schemas } = candidate;
+  if (!candidate.layers) {
+    if (schemas && isLayer && isChecked(candidate, schemas)) keepParsed(candidate);
+    if (schemas) check(candidate, schemas);
+    return { result: undefined };
+  }
+  const { yaml, ...result } = mergeWithinLimit(candidate, layers);
+  // Parsing the YAML again would take longer than merging it.
+  if (schemas) check({ ...candidate, value: result.value }, schemas, yaml && readsBack(yaml) ? [yaml] : undefined);
+  return { result };
+}
+
+function mergeWithinLimit(document: JobDocument, layers: readonly JobDocument[]): Merged {
+  activity = `merging ${document.name}`;
+  const result = merge(document, layers);
+  if (result.value.length <= limits.configValueBytes) return result;
+  throw new QuorateError(
+    'VALUE_TOO_LARGE',
+    `${document.name} would be ${result.value.length} bytes after merging its layers; ` +
+      `the limit is ${limits.configValueBytes}`,
+  );
 }
 
 function misfits({ schema, documents }: JobInput<'misfits'>): string[] {
@@ -132,11 +170,12 @@ function isChecked(document: JobDocument, schemas: readonly JobSchema[]): boolea
   return schemas.length > 0 || isStructured(declaredFormat(document));
 }
 
-function check(document: JobDocument, schemas: readonly JobSchema[]): void {
+/** @param parsed the document's values, if they are known */
+function check(document: JobDocument, schemas: readonly JobSchema[], parsed?: readonly Node[]): void {
   if (!isChecked(document, schemas)) return;
   const { name, confidential } = document;
   activity = `parsing ${name}`;
-  const values = valuesOf(document);
+  const values = parsed ?? valuesOf(document);
   const isSpring = document.merge === 'spring';
   for (const schema of schemas) {
     activity = `validating ${name} against schema ${schema.name}`;

@@ -2,7 +2,8 @@
  * Writes YAML that means the same in versions 1.1 and 1.2. Unquoted scalars are copied verbatim, so that any parser
  * reads the same value from the result as from the layer. The `yaml` package would reformat them.
  */
-import { isMapping, isNonFinite, isScalar, type Node, type Scalar, sourceIn } from './node.js';
+import { findScalar, isMapping, isNonFinite, isScalar, type Node, type Scalar, sourceIn } from './node.js';
+import { resolveYaml12 } from './yaml-scalars.js';
 
 /** Longer keys need the explicit `?` indicator. */
 const maxImplicitKeyLength = 1_000;
@@ -13,6 +14,17 @@ const needsEscape = /[\p{Cc}\p{Cs}\u2028\u2029\uFEFF\uFFFE\uFFFF]/gu;
 
 export function writeYaml(documents: readonly Node[]): string {
   return documents.map((node) => `${block(node, '')}\n`).join('---\n');
+}
+
+/** Returns true if parsing the written node is known to give the same values. A tag, as in `!!bool yes`, is not written. */
+export function readsBack(node: Node): boolean {
+  const mayDiffer = (scalar: Scalar): boolean => {
+    const source = sourceIn('YAML', scalar);
+    if (source === undefined) return scalar.type !== 'string';
+    const { type, text } = resolveYaml12(source) ?? { type: 'string', text: source };
+    return type !== scalar.type || text !== scalar.text;
+  };
+  return isMapping(node) && findScalar(node, mayDiffer) === undefined;
 }
 
 /** Formats a node in YAML block style. The first line is not indented. */

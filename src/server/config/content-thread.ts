@@ -1,12 +1,18 @@
 /** Entry point of the worker thread started by ContentWorker. */
+
 import { parentPort } from 'node:worker_threads';
+import { limits } from '../../base/limits.js';
 import type { JobKind, JobRequest } from '../../content/jobs.js';
+import { OutcomeCache } from '../../content/outcome-cache.js';
 import { runJob } from '../../content/work.js';
 
 // The YAML parser reads a debug environment variable for every token. That is slow with the real `process.env`, and
 // would print documents if the variable were set.
 process.env = {};
 
+/** It ends with the thread, which stops when it is idle or the member runs out of memory. */
+const cache = new OutcomeCache(limits.contentCacheCharacters);
+
 parentPort?.on('message', (request: JobRequest<JobKind>) =>
-  parentPort?.postMessage(runJob(request, request.timeoutMs)),
+  parentPort?.postMessage(runJob(request, request.timeoutMs, cache)),
 );
