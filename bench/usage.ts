@@ -23,13 +23,23 @@ export async function usage(pid: number): Promise<Usage> {
  * Returns a process's total CPU time, including exited threads, with a resolution of 10 ms. The kernel scales user and
  * system time so that their sum is exact.
  */
-export async function secondsSinceStart(pid: number): Promise<number> {
+export function secondsSinceStart(pid: number): Promise<number> {
+  return userAndSystemSeconds(pid, 14);
+}
+
+/** Returns the total CPU time of this process's children that have ended, with a resolution of 10 ms. */
+export function childSeconds(): Promise<number> {
+  return userAndSystemSeconds(process.pid, 16);
+}
+
+/** @param field the number of the user time in proc_pid_stat(5). The system time follows it. */
+async function userAndSystemSeconds(pid: number, field: number): Promise<number> {
   const stat = await readFile(`/proc/${pid}/stat`, 'utf8');
-  // The program name, in parentheses, may contain spaces. User and system time are fields 14 and 15.
+  // Field 2, the program name in parentheses, may contain spaces.
   const [user, system] = stat
     .slice(stat.lastIndexOf(')') + 2)
     .split(' ')
-    .slice(11, 13);
+    .slice(field - 3);
   return (Number(user) + Number(system)) / 100;
 }
 

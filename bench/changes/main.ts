@@ -1,4 +1,5 @@
 /** Measures what one change costs, with a small and a large store. bench/README.md has the method. */
+
 import path from 'node:path';
 import { parseArgs } from 'node:util';
 import { program as consul, missingConsul } from '../../test/protocols/consul/judge/agent.js';
@@ -6,9 +7,12 @@ import { median } from '../../test/support/median.js';
 import { isNamed, parseInteger } from '../arguments.js';
 import { quorateWith, root } from '../cluster/quorate.js';
 import { consulCatalog } from './consul.js';
+import { binding, fileSync } from './consumers.js';
+import { distantCommands } from './distant-commands.js';
 import type { Figures, Fixture, Group } from './group.js';
+import { layeredApply } from './layered-apply.js';
 
-const groups: readonly Group[] = [consulCatalog];
+const groups: readonly Group[] = [binding, fileSync, layeredApply, distantCommands, consulCatalog];
 
 const usageText = `npm run bench -- changes [options]
   --only row,row   run only these rows; a name may end in *
