@@ -3,10 +3,11 @@
  * plans again to see the result. Between rounds, it waits for releases and reviews without the lock, so that a revert
  * can replace them.
  */
+import { MiB } from '../../base/limits/units.js';
+import { OutcomeCache } from '../../content/outcome-cache.js';
 import { CommandError } from '../../terminal/exit-codes.js';
-import { escapeControls } from '../../terminal/output/table.js';
 import type { Session } from '../../terminal/session.js';
-import { type Change, idOf, type Pending, type PlannedStep } from './change.js';
+import { type Change, idOf, type Pending } from './change.js';
 import { OlderCommit } from './checkout.js';
 import { Cluster, type DirectoryState } from './cluster.js';
 import type { Directory } from './directory.js';
@@ -15,7 +16,9 @@ import { DirectoryLock } from './lock.js';
 import { makePlan, type Plan, type PlanOptions } from './plan.js';
 import { InvalidDirectory } from './problems.js';
 import { asChanging, asStored } from './resource-drift.js';
-import { phases } from './resource-kind.js';
+import { StepRunner } from './step-runner.js';
+
+const cacheCharacters = 128 * MiB;
 
 export interface ApplyOptions extends PlanOptions {
   readonly follow?: boolean | undefined;
@@ -35,6 +38,7 @@ export type Result =
 export class Apply {
   /** The requests that have succeeded. */
   readonly done: string[] = [];
+  private readonly cache = new OutcomeCache(cacheCharacters);
 
   constructor(
     private readonly session: Session,
@@ -79,15 +83,10 @@ export class Apply {
     return (await Cluster.of(this.session)).directory(this.directory.name);
   }
 
-  private async plan(): Promise<Plan> {
-    const { checkout, allowOlderCommit, takeOver } = this.options;
-    // These come first, because an old commit may no longer be valid, which would hide the real cause.
-    if (!allowOlderCommit) {
-      const { commit } = await this.state();
-      if (!takeOver) await checkout.checkSameSource(commit);
-      await checkout.checkContains(commit);
-    }
-    return makePlan(this.session, this.directory, { ...this.options, applies: true });
+  private plan(): Promise<Plan> {
+    const { options, cache } = this;
+    const requiresLastCommit = !options.allowOlderCommit;
+    return makePlan(this.session, this.directory, { ...options, applies: true, requiresLastCommit }, cache);
   }
 
   private async locked<T>(work: (lock: DirectoryLock) => Promise<T>): Promise<T> {
@@ -97,7 +96,7 @@ export class Apply {
 
   /** Returns the releases and proposals to wait for, with the plan that needs them. If there are none, it plans again. */
   private async round(preview: Plan, accept: (plan: Plan) => void): Promise<{ plan: Plan; waiting: Pending[] }> {
-    const { checkout, takeOver, overwrite } = this.options;
+    const { checkout, takeOver, overwrite, signal } = this.options;
     const { steps, claims, disowns, unrecorded, settles, lastCommit } = preview;
     if ([steps, claims, disowns, unrecorded].flat().length === 0 && !settles && !checkout.newerThan(lastCommit)) {
       accept(preview);
@@ -113,38 +112,14 @@ export class Apply {
       if (commit) await lock.record(commit);
       await lock.claim(plan.claims, takeOver);
       await lock.claim(asChanging(plan.unrecorded));
-      const waiting = [...plan.pending];
-      for (const phase of phases) {
-        const steps = plan.steps.filter((step) => step.phase === phase);
-        waiting.push(...(await this.runPhase(steps, lock)));
-      }
+      const runner = new StepRunner({ lock, signal, report: this.session.writeError, done: this.done });
+      const waiting = [...plan.pending, ...(await runner.run(plan.steps))];
       if (plan.unrecorded.length > 0) await lock.claim(await asStored(await Cluster.of(this.session), plan.unrecorded));
       if (plan.settles && overwrite) await lock.settle(plan.settles);
       const after = plan.steps.length > 0 && waiting.length === 0 ? await this.plan() : plan;
       await lock.disown(after.disowns);
       return { plan: after, waiting };
     });
-  }
-
-  private async runPhase(steps: readonly PlannedStep[], lock: DirectoryLock): Promise<Pending[]> {
-    const started: Pending[] = [];
-    const postponed: PlannedStep[] = [];
-    for (const step of steps) {
-      if (this.options.signal.aborted) throw new CommandError('interrupted');
-      await lock.check();
-      try {
-        const pending = await step.run();
-        if (pending) started.push(pending);
-        if (this.done.at(-1) !== step.subject) this.session.writeError(escapeControls(`done: ${step.subject}`));
-        this.done.push(step.subject);
-      } catch (error) {
-        // The last step is postponed only if another one has succeeded, so the retries end.
-        if (step.isTooEarly?.(error) && postponed.push(step) < steps.length) continue;
-        this.session.writeError(escapeControls(`failed: ${step.subject}`));
-        throw error;
-      }
-    }
-    return postponed.length > 0 ? [...started, ...(await this.runPhase(postponed, lock))] : started;
   }
 }
 

@@ -28,6 +28,8 @@ export interface Pending {
 export interface PlannedStep extends Step {
   /** Names what the step changes, for the progress and for errors. */
   readonly subject: string;
+  /** Steps of the same kind in different lanes run concurrently. Steps without a lane run one at a time. */
+  readonly lane?: { readonly kind: string; readonly name: string };
   /** Returns the release or proposal that the step has started, if any. */
   run(): Promise<Pending | undefined>;
 }

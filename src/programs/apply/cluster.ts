@@ -1,7 +1,7 @@
 /** The cluster as one caller sees it, including `DirectoryService`, which the client library does not offer. */
 import { QuorateError } from '../../base/errors.js';
 import type { Procedure } from '../../client/connection/client-call.js';
-import type { Caller, QuorateClient } from '../../client/index.js';
+import type { Caller, QuorateClient, RoleInfo, UserInfo } from '../../client/index.js';
 import type { RequiredPermission } from '../../core/model/grant.js';
 import { grantText } from '../../core/model/grant-text.js';
 import type { AppliedCommit, OwnedResource, ResourceRef } from '../../core/model/ownership.js';
@@ -28,6 +28,8 @@ export interface DirectoryState {
 export class Cluster {
   readonly client: QuorateClient;
   readonly permissions: Permissions;
+  private roleList: Promise<readonly RoleInfo[]> | undefined;
+  private userList: Promise<readonly UserInfo[]> | undefined;
 
   private constructor(
     readonly session: Session,
@@ -60,6 +62,17 @@ export class Cluster {
     const reason = user === undefined ? 'LOGIN_REQUIRED' : 'PERMISSION_DENIED';
     const who = user ?? 'an anonymous caller';
     throw new QuorateError(reason, `${who} lacks the permission "${grantText(permission)}"`);
+  }
+
+  /** Like the caller's permissions, the roles and users are read once. Each plan has its own Cluster. */
+  roles(): Promise<readonly RoleInfo[]> {
+    this.roleList ??= this.client.auth.roles();
+    return this.roleList;
+  }
+
+  users(): Promise<readonly UserInfo[]> {
+    this.userList ??= this.client.auth.users();
+    return this.userList;
   }
 
   async directory(name: string): Promise<DirectoryState> {

@@ -1,11 +1,11 @@
 /** Builds the files of a directory from a running cluster. */
 import { stringify } from 'yaml';
-import { concurrently } from '../../base/async/concurrently.js';
 import { contentTypeFor } from '../../base/documents/content-type.js';
 import { covers } from '../../base/documents/key-pattern.js';
 import type { ConfigDocument } from '../../client/index.js';
 import { runJob } from '../../content/work.js';
 import { need } from '../../core/model/grant.js';
+import { readSources } from '../../terminal/document-sources.js';
 import { CommandError, CommandExit } from '../../terminal/exit-codes.js';
 import { withoutEditorArtifacts } from '../../terminal/files/saved-text.js';
 import { valueProblems } from '../../terminal/files/syntax.js';
@@ -66,10 +66,10 @@ export class Description {
     const { config } = this.cluster.client;
     const { merge: usualMerge = 'patch' } = await config.namespace(namespace);
     const documents: ConfigDocument[] = [];
-    for await (const document of config.list(namespace, { pageSize: 1_000, stable: true })) documents.push(document);
-    const sources = await concurrently(
-      documents,
-      async ({ name, version, layers }) => layers && config.source(name, { version }),
+    for await (const document of config.list(namespace, { stable: true })) documents.push(document);
+    const sources = await readSources(
+      this.cluster.session.connection,
+      documents.filter(({ layers }) => layers),
     );
     // Paths are chosen in reverse order, so that `a/b` gets the folder `a`, and the file for `a` is escaped.
     const paths = documents
@@ -79,7 +79,7 @@ export class Description {
     for (const [at, document] of documents.entries()) {
       const { name, contentType } = document;
       this.names.add(name);
-      const [source, path] = [sources[at], paths[at]];
+      const [source, path] = [sources.get(document), paths[at]];
       const value = source ? Buffer.from(source.own) : document.value;
       if (path) this.files.set(path, value);
       const merge = source && (source.merge ?? 'patch');

@@ -1,12 +1,15 @@
 /** Lets one apply at a time work on a directory. The lock is a lease, so it ends soon after its holder dies. */
+
 import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { limits } from '../../base/limits.js';
 import type { AppliedCommit, ResourceRef } from '../../core/model/ownership.js';
 import { CommandError, CommandExit } from '../../terminal/exit-codes.js';
 import { escapeControls } from '../../terminal/output/table.js';
+import type { UpdateDirectoryRequestIn } from '../../wire/proto/gen/quorate.js';
 import type { Cluster } from './cluster.js';
 import type { Claim } from './resource-drift.js';
+import { WritePacer } from './write-pacer.js';
 
 const renewMs = limits.directoryLockMs / 5;
 const retryMs = 500;
@@ -19,6 +22,7 @@ export class DirectoryLock {
   private constructor(
     private readonly cluster: Cluster,
     name: string,
+    private readonly pacer: WritePacer,
   ) {
     this.holder = { name, token: randomUUID() };
   }
@@ -30,9 +34,9 @@ export class DirectoryLock {
     { timeoutMs, signal }: { timeoutMs: number; signal: AbortSignal },
     work: (lock: DirectoryLock) => Promise<T>,
   ): Promise<T> {
-    const lock = new DirectoryLock(cluster, name);
+    const lock = new DirectoryLock(cluster, name, new WritePacer(signal, cluster.session.writeError));
     await lock.acquire(performance.now() + timeoutMs, signal);
-    // `check` repeats a failed renewal before the next write.
+    // `write` repeats a failed renewal before the next write.
     const timer = setInterval(() => lock.request(true).catch(() => {}), renewMs);
     try {
       return await work(lock);
@@ -42,31 +46,38 @@ export class DirectoryLock {
     }
   }
 
-  /** Call before each write. */
-  async check(): Promise<void> {
-    if (performance.now() - this.renewedAt < 2 * renewMs || (await this.request(true)).held) return;
-    throw new CommandError(`the lock of directory ${this.holder.name} has expired`);
+  /** Sends a write while the lock is held, and repeats it if the caller's write rate quota rejects it. */
+  write<Result>(send: () => Promise<Result>): Promise<Result> {
+    return this.pacer.run(async () => {
+      if (performance.now() - this.renewedAt < 2 * renewMs || (await this.request(true)).held) return send();
+      throw new CommandError(`the lock of directory ${this.holder.name} has expired`);
+    });
   }
 
   async claim(resources: readonly Claim[], takeOver?: boolean): Promise<void> {
-    for (const claim of inRequests(resources)) await this.cluster.update({ ...this.holder, claim, takeOver });
+    for (const claim of inRequests(resources)) await this.update({ claim, takeOver });
   }
 
   async disown(resources: readonly ResourceRef[]): Promise<void> {
-    for (const disown of inRequests(resources)) await this.cluster.update({ ...this.holder, disown });
+    for (const disown of inRequests(resources)) await this.update({ disown });
   }
 
   async record(commit: AppliedCommit): Promise<void> {
-    await this.cluster.update({ ...this.holder, commit });
+    await this.update({ commit });
   }
 
   async settle(settledRevision: number): Promise<void> {
-    await this.cluster.update({ ...this.holder, settledRevision });
+    await this.update({ settledRevision });
+  }
+
+  /** The member itself checks the lock for these. */
+  private update(request: UpdateDirectoryRequestIn): Promise<void> {
+    return this.pacer.run(() => this.cluster.update({ ...this.holder, ...request }));
   }
 
   private async acquire(deadline: number, signal: AbortSignal): Promise<void> {
     for (let attempt = 1; ; attempt++) {
-      const { held, user } = await this.request(false);
+      const { held, user } = await this.pacer.run(() => this.request(false));
       if (held) return;
       const busy = `${user ? escapeControls(user) : 'another process'} is applying directory ${this.holder.name}`;
       if (performance.now() >= deadline || signal.aborted)

@@ -2,6 +2,7 @@
 
 import { concurrently } from '../../base/async/concurrently.js';
 import { QuorateError } from '../../base/errors.js';
+import type { OutcomeCache } from '../../content/outcome-cache.js';
 import { type AppliedCommit, permissionFor, type ResourceRef } from '../../core/model/ownership.js';
 import { CommandExit } from '../../terminal/exit-codes.js';
 import { counted } from '../../terminal/output/table.js';
@@ -25,6 +26,8 @@ import { phases } from './resource-kind.js';
 
 export interface PlanOptions extends OwnershipOptions, WriteOptions {
   readonly checkout: Checkout;
+  /** Rejects a checkout that lacks the commit that the directory was last applied from. */
+  readonly requiresLastCommit?: boolean;
 }
 
 export interface Plan {
@@ -56,8 +59,22 @@ export interface Plan {
 type Checked = PlannedStep & { readonly resources: readonly ResourceRef[] };
 
 /** @throws InvalidDirectory */
-export async function makePlan(session: Session, directory: Directory, options: PlanOptions): Promise<Plan> {
+export async function makePlan(
+  session: Session,
+  directory: Directory,
+  options: PlanOptions,
+  cache?: OutcomeCache,
+): Promise<Plan> {
   const [cluster, identity] = await Promise.all([Cluster.of(session), clusterIdentity(session.client)]);
+  const { checkout, takeOver, requiresLastCommit } = options;
+  const readState = async () => {
+    const found = await cluster.directory(directory.name);
+    if (!takeOver) await checkout.checkSameSource(found.commit);
+    if (requiresLastCommit) await checkout.checkContains(found.commit);
+    return found;
+  };
+  // This comes first, because an old commit may no longer be valid, which would hide the real cause.
+  const checkedState = requiresLastCommit ? await readState() : undefined;
   const problems = new Problems();
   const expected = directory.manifest.cluster;
   if (expected && expected.name !== identity.name)
@@ -69,8 +86,7 @@ export async function makePlan(session: Session, directory: Directory, options: 
   requireAll({ cluster, directory, problems }, 'read', directory.resources());
   problems.throwIfAny();
 
-  const state = await cluster.directory(directory.name);
-  if (!options.takeOver) await options.checkout.checkSameSource(state.commit);
+  const state = checkedState ?? (await readState());
   const ownership = ownershipOf(directory, state, options, problems);
   const { claims, undeclared } = ownership;
   const prunes = options.prune === true;
@@ -84,6 +100,7 @@ export async function makePlan(session: Session, directory: Directory, options: 
     warnings: [...directory.warnings],
     outcome,
     options,
+    cache,
   };
   const documents = await planDocuments(
     context,
@@ -167,9 +184,10 @@ function combine(
       const change = describeChange(kind, each);
       const deferred = ['namespace', 'policy'].includes(kind.kind) && waiting.has(namespaceOf(each.name));
       changes.push({ ...change, deferred });
+      const lane = { kind: kind.kind, name: kind.laneOf?.(each) ?? '' };
       for (const step of deferred ? [] : kind.steps(each, stepContext)) {
         const run = () => step.run().then(() => undefined);
-        steps.push({ ...step, run, subject: `${change.action} ${idOf(change)}`, resources: [change] });
+        steps.push({ ...step, run, lane, subject: `${change.action} ${idOf(change)}`, resources: [change] });
       }
     }
   const inPhase = (phase: Checked['phase']) => steps.filter((step) => step.phase === phase);

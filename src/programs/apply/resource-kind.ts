@@ -35,6 +35,8 @@ export interface ResourceKind<Spec = unknown, Value extends object = object> {
   desired(name: string, spec: Spec, inputs: Inputs<Value>): Value;
   /** Returns the requests that make a change. A run can end after any of them, so each must leave a valid state. */
   steps(change: ResourceChange<Value>, context: StepContext): readonly Step[];
+  /** Changes in different lanes are written concurrently, so their order must not matter. By default, there is one lane. */
+  laneOf?(change: ResourceChange<Value>): string;
   /** Checks the rules that involve several resources. It runs whenever a plan changes any resource. */
   validate?(outcome: Outcome): AsyncIterable<Violation>;
   /** Returns warnings about changes that are valid, but may not have the intended effect. */

@@ -2,13 +2,16 @@
 
 import { createHash } from 'node:crypto';
 import { statSync } from 'node:fs';
-import { concurrently } from '../../base/async/concurrently.js';
+import { limits } from '../../base/limits.js';
 import { ConfigDocument } from '../../client/config/document.js';
+import type { Connection } from '../../client/connection/connection.js';
 import { reasonOf } from '../../client/errors.js';
-import type { ConfigClient, ConfigPage, QuorateClient } from '../../client/index.js';
+import type { ConfigClient, ConfigPage } from '../../client/index.js';
+import { readSources } from '../document-sources.js';
 import { CommandError, CommandExit } from '../exit-codes.js';
 import { possibleOriginals } from '../files/saved-text.js';
 import { type DocumentName, documentPrefix } from '../parse.js';
+import type { Session } from '../session.js';
 import { clusterIdentity } from '../session.js';
 import { type Base, markSynced, readBase } from './base.js';
 import { Folder } from './folder.js';
@@ -45,7 +48,7 @@ export interface CompareOptions {
 }
 
 export async function compare(
-  client: QuorateClient,
+  { client, connection }: Pick<Session, 'client' | 'connection'>,
   directory: string,
   given: DocumentName | undefined,
   options: CompareOptions = {},
@@ -56,7 +59,7 @@ export async function compare(
   const { base, isForeign } = baseOf(directory, cluster, given, options);
   const folder = new Folder(directory, base.prefix);
   const { documents, revision } = await documentsUnder(client.config, base.prefix);
-  if (base.overrides) await useOwnValues(client.config, documents);
+  if (base.overrides) await useOwnValues(connection, documents);
   const isOtherEra = timeline !== '' && timeline !== (base.timeline ?? timeline);
   if (
     isOtherEra ||
@@ -140,13 +143,13 @@ function baseOf(
 }
 
 /** Replaces the value of each layered document with its own values. */
-async function useOwnValues(config: ConfigClient, documents: Map<string, ConfigDocument>): Promise<void> {
+async function useOwnValues(connection: Connection, documents: Map<string, ConfigDocument>): Promise<void> {
   const layered = [...documents.values()].filter(({ layers }) => layers);
-  await concurrently(layered, async (document) => {
-    const value = Buffer.from((await config.source(document.name, { version: document.version })).own);
+  for (const [document, { own }] of await readSources(connection, layered)) {
+    const value = Buffer.from(own);
     const layers = document.layers?.slice();
     documents.set(document.name, new ConfigDocument({ ...document, layers, value, sha256: sha256(value) }));
-  });
+  }
 }
 
 async function documentsUnder(config: ConfigClient, prefix: string) {
@@ -159,7 +162,11 @@ async function documentsUnder(config: ConfigClient, prefix: string) {
   for (const { namespace, key } of prefixes.map(documentPrefix)) {
     let page: ConfigPage | undefined;
     do {
-      page = await config.listPage(namespace, { prefix: key, pageToken: page?.nextPageToken });
+      page = await config.listPage(namespace, {
+        prefix: key,
+        pageSize: limits.pageItems,
+        pageToken: page?.nextPageToken,
+      });
       for (const document of page.documents) documents.set(document.name, document);
       revision = page.revision;
     } while (page.nextPageToken !== undefined);

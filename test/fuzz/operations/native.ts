@@ -215,6 +215,7 @@ export const nativeOperations: readonly Operation[] = [
   rpc('ConfigService/RemoveNamespace', { namespace: 'unused', dryRun: true }),
   rpc('ConfigService/Purge', { ...name, olderThanMs: 1 }, ofDocument),
   rpc('ConfigService/Get', { ...name, consumer }, { needs: [begin] }),
+  rpc('ConfigService/GetSources', { documents: [{ namespace, key: 'top.yaml' }] }, { needs: [putLayered] }),
   rpc('ConfigService/GetSource', { namespace, key: 'top.yaml', origins: true }, { needs: [putLayered] }),
   rpc('ConfigService/List', { namespace, prefix: 'a', pageSize: 1 }, ofDocument),
   rpc('ConfigService/Search', { text: 'a', caseSensitive: false, namespace, prefix: 'a', pageSize: 1 }, ofDocument),

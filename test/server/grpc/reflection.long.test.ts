@@ -113,6 +113,7 @@ describe.each(['v1', 'v1alpha'])('reflection %s', (version) => {
       'PutNamespace',
       'RemoveNamespace',
       'GetSource',
+      'GetSources',
       'Put',
       'Delete',
       'Publish',

@@ -37,8 +37,8 @@ Examples:
   quorate config pull everything --delete`,
     )
     .action((directory: string, prefix: DocumentName | undefined, options: PullOptions, self: Command) =>
-      withClient(self, terminal, async ({ client, format, printResult, suggestName }) => {
-        const comparison = await compare(client, directory, prefix, { overrides: options.overrides });
+      withClient(self, terminal, async ({ client, connection, format, printResult, suggestName }) => {
+        const comparison = await compare({ client, connection }, directory, prefix, { overrides: options.overrides });
         warn([...comparison.folder.errors, ...comparison.warnings], terminal);
         const changes = comparison.differing.map((each) => ({ ...each, ...decide(each, options) }));
         if (!format) for (const change of changes) terminal.write(`${changeLine(change, terminal)}\n`);

@@ -126,7 +126,7 @@ async function push(
 ): Promise<void> {
   const options = { ...given, commit: await commitFor(directory, given, terminal) };
   await startChange(session, directory, options, terminal);
-  const comparison = await compare(session.client, directory, prefix, options);
+  const comparison = await compare(session, directory, prefix, options);
   const { folder, base, isForeign, warnings } = comparison;
   warn([...folder.errors, ...warnings], terminal);
   rejectInvalidFiles(folder, base);

@@ -1,4 +1,5 @@
 import type { Freeze } from '../../../client/index.js';
+import type { OutcomeCache } from '../../../content/outcome-cache.js';
 import type { Cluster, DirectoryState } from '../cluster.js';
 import type { Directory } from '../directory.js';
 import type { Problems } from '../problems.js';
@@ -36,6 +37,8 @@ export interface PlanContext {
   /** The changes to the other resources. */
   readonly outcome: Outcome;
   readonly options: WriteOptions;
+  /** Shared by the plans of one apply. Each plan still reads the cluster again. */
+  readonly cache?: OutcomeCache | undefined;
 }
 
 export interface DocumentContext extends PlanContext {

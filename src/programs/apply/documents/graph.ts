@@ -19,6 +19,7 @@ export class DocumentGraph {
     for (const { name, desired } of changes) for (const layer of desired?.layers ?? []) graph.link(layer, name);
     const layers = changes.flatMap(({ desired }) => desired?.layers ?? []).filter((each) => stored.mayRead(each));
     for (let next = new Set([...graph.changes.keys(), ...layers]); next.size > 0; ) {
+      await stored.preloadSources(await concurrently(next, (name) => stored.head(name)));
       const found = await concurrently(next, (name) => graph.load(stored, name));
       next = new Set(found.flat().filter((name) => !graph.heads.has(name)));
     }

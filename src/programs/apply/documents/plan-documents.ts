@@ -56,7 +56,7 @@ export async function planDocuments(
   if (prunes)
     for (const current of leftovers) changes.push({ name: current.name, current, desired: undefined, differences: [] });
   const graph = await DocumentGraph.of(stored, changes);
-  const results = new Results(stored, graph, base.outcome, base.directory.skipsSecrets, base.warnings);
+  const results = new Results(stored, graph, base.outcome, base.directory.skipsSecrets, base.warnings, base.cache);
   const context = { ...base, stored, desired, undeclared: new Set(undeclared), graph, results };
   await validateDocuments(context);
   const { pending, superseded } = await findInProgress(context, open);
@@ -88,6 +88,8 @@ export async function planDocuments(
 
 async function compareDeclared({ cluster, directory, outcome, problems }: PlanContext, stored: StoredDocuments) {
   const desired = new Map<string, DesiredDocument>();
+  const heads = await concurrently(directory.documents.keys(), (name) => stored.head(name));
+  await stored.preloadSources(heads.filter((head) => head?.layers));
   const found = await concurrently(directory.documents, async ([name, declared]) => {
     try {
       const { namespace, key } = documentName(name);

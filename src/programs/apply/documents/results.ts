@@ -2,6 +2,7 @@
  * Computes the documents that a plan would leave behind, and validates them against the schemas that it would leave.
  * A member could only check them against today's schemas and layers, so this runs the member's code here.
  */
+
 import { present } from '../../../base/assert.js';
 import { memoized } from '../../../base/async/concurrently.js';
 import { covers } from '../../../base/documents/key-pattern.js';
@@ -9,6 +10,7 @@ import { mergeWarnings } from '../../../base/documents/merge-warnings.js';
 import { QuorateError } from '../../../base/errors.js';
 import { limits } from '../../../base/limits.js';
 import type { Candidate, JobDocument, JobSchema, PreviousVersion } from '../../../content/jobs.js';
+import type { OutcomeCache } from '../../../content/outcome-cache.js';
 import { runJob } from '../../../content/work.js';
 import { CommandError } from '../../../terminal/exit-codes.js';
 import { documentName } from '../../../terminal/parse.js';
@@ -35,6 +37,7 @@ export class Results {
     private readonly outcome: Outcome,
     private readonly skipsSecrets: boolean,
     private readonly warnings: string[],
+    private readonly cache: OutcomeCache | undefined,
   ) {
     this.affected = graph.withDependents(graph.changes.keys());
   }
@@ -60,7 +63,7 @@ export class Results {
     if (!own || names.length === 0) return own;
     const layers = await Promise.all(names.map((layer) => this.layer(layer)));
     const merging = { ...own, isStored: !this.graph.changes.has(name), previous: await this.previous(name) };
-    const merged = run([...layers, { ...merging, layers: names }]).get(name);
+    const merged = this.run([...layers, { ...merging, layers: names }]).get(name);
     const { value, quotedKeys } = present(merged, 'a layered document has a result');
     this.warnings.push(...mergeWarnings({ name, quotedKeys }));
     return { ...merging, value };
@@ -75,7 +78,7 @@ export class Results {
     if (!result?.isKnown || (schemas.length === 0 && !rules.checksSyntax)) return;
     // A new schema tolerates no stored violations.
     const isStored = result.isStored && schemas.every((schema) => rules.before.get(schema.name)?.text === schema.text);
-    run([{ ...result, schemas, isStored }]);
+    this.run([{ ...result, schemas, isStored }]);
   }
 
   /** Returns the rules that are in force while the documents are published. */
@@ -93,7 +96,8 @@ export class Results {
     };
   });
 
-  private async layer(name: string): Promise<Result> {
+  /** All dependents get the same object, so that it is parsed once. */
+  private readonly layer = memoized(async (name: string): Promise<Result> => {
     const found = await this.of(name);
     if (!found)
       throw new CommandError(
@@ -101,7 +105,7 @@ export class Results {
       );
     if (found.confidential) throw new CommandError(`${name} is a secret, so it cannot be a layer`);
     return this.affected.has(name) ? { ...found, previous: await this.previous(name) } : found;
-  }
+  });
 
   private async previous(name: string): Promise<PreviousVersion | undefined> {
     const head = await this.stored.head(name);
@@ -133,10 +137,10 @@ export class Results {
     const value = source && this.affected.has(name) ? Buffer.from(source.own) : await this.stored.value(head);
     return { ...about, value, isKnown: true, merge: source?.merge };
   }
-}
 
-function run(input: readonly Candidate[]) {
-  const result = runJob({ kind: 'publication', input }, limits.contentJobMaxMs);
-  if ('reason' in result) throw new QuorateError(result.reason, result.message, result.metadata);
-  return result.output;
+  private run(input: readonly Candidate[]) {
+    const result = runJob({ kind: 'publication', input }, limits.contentJobMaxMs, this.cache);
+    if ('reason' in result) throw new QuorateError(result.reason, result.message, result.metadata);
+    return result.output;
+  }
 }

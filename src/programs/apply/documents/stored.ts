@@ -5,16 +5,19 @@ import { QuorateError } from '../../../base/errors.js';
 import type { ConfigDocument, DocumentSource } from '../../../client/index.js';
 import { fullName } from '../../../core/model/config-keys.js';
 import { permissionFor } from '../../../core/model/ownership.js';
+import { readSources } from '../../../terminal/document-sources.js';
 import type { Cluster } from '../cluster.js';
 import { namespaceOf } from '../kinds/names.js';
 
 export class StoredDocuments {
+  private readonly preloaded = new Map<ConfigDocument, DocumentSource>();
+
   constructor(private readonly cluster: Cluster) {}
 
   /** Returns the stable versions that the caller may read, by name and without their values. */
   readonly inNamespace = memoized(async (namespace: string): Promise<ReadonlyMap<string, ConfigDocument>> => {
     const documents = new Map<string, ConfigDocument>();
-    const options = { keysOnly: true, readableOnly: true, pageSize: 1_000, stable: true };
+    const options = { keysOnly: true, readableOnly: true, stable: true };
     for await (const document of this.cluster.client.config.list(namespace, options))
       documents.set(document.name, document);
     return documents;
@@ -46,9 +49,16 @@ export class StoredDocuments {
   });
 
   readonly source = memoized(
-    ({ name, version }: ConfigDocument): Promise<DocumentSource> =>
-      this.cluster.client.config.source(name, { version }),
+    async (head: ConfigDocument): Promise<DocumentSource> =>
+      this.preloaded.get(head) ?? this.cluster.client.config.source(head.name, { version: head.version }),
   );
+
+  /** Reads the sources of many documents at once, so that `source` needs no request for them. */
+  async preloadSources(heads: readonly (ConfigDocument | undefined)[]): Promise<void> {
+    const missing = heads.filter((head) => head !== undefined).filter((head) => !this.preloaded.has(head));
+    for (const [head, source] of await readSources(this.cluster.session.connection, missing))
+      this.preloaded.set(head, source);
+  }
 }
 
 export function layersOf(document: ConfigDocument | undefined): string[] {

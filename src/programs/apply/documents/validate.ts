@@ -92,6 +92,7 @@ async function checkApprovals({ outcome, stored, graph, directory, problems }: D
     const heads = [...(await stored.inNamespace(namespace)).values()];
     for (const head of heads) layered.set(head.name, layersOf(head));
     if ((desired?.approvals ?? 0) > (current?.approvals ?? 0)) continue;
+    await stored.preloadSources(heads);
     const sources = await concurrently(heads, stored.source);
     for (const name of sources.flatMap(({ dependents }) => dependents))
       layered.set(name, layersOf(await stored.head(name)));

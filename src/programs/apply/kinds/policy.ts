@@ -62,6 +62,7 @@ export const policyKind: ResourceKind<Policy, Policy> = {
     });
     return canonical({ ...rules, steps: stepsOf(messages, false).map(({ who, ...rest }) => ({ ...who, ...rest })) });
   },
+  laneOf: ({ name }) => namespaceOf(name),
   steps({ name, desired }, { cluster }) {
     const { policies } = cluster.client.config;
     if (!desired) return [{ phase: 'remove', run: () => policies.delete(name) }];

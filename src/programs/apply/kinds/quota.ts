@@ -40,6 +40,7 @@ export const quotaKind: ResourceKind<QuotaLimits, QuotaLimits> = {
     return amountsOf(limits);
   },
   // Limits are raised before the documents are published, and lowered afterward.
+  laneOf: ({ name }) => name,
   steps({ name, current = {}, desired = {} }, { cluster }) {
     const limit = (limits: QuotaLimits, resource: keyof QuotaLimits) => limits[resource] ?? Number.POSITIVE_INFINITY;
     const step = (phase: Step['phase'], from: QuotaLimits, to: QuotaLimits): Step[] => {

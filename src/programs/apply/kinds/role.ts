@@ -21,13 +21,13 @@ export const roleKind: ResourceKind<Role, Role> = {
     if (checkAuthName(name, 'name') === ROOT_ROLE)
       throw new CommandError('this role is built in and cannot be changed');
   },
-  list: async ({ client }) =>
+  list: async (cluster) =>
     except(
-      (await client.auth.roles()).map(({ name }) => name),
+      (await cluster.roles()).map(({ name }) => name),
       [ROOT_ROLE],
     ),
-  read: async ({ client }) =>
-    (await client.auth.roles()).map(({ name, grants }) => [name, withoutDefaults({ grants: sortedSet(grants) })]),
+  read: async (cluster) =>
+    (await cluster.roles()).map(({ name, grants }) => [name, withoutDefaults({ grants: sortedSet(grants) })]),
   desired(name, { grants: written = [] }) {
     const grants = sortedSet(written.map((each) => grantText(parseGrant(checkTypedGrant(each)))));
     checkAtMost('grants', grants.join('').length, 'characters', limits.roleGrantBytes);
@@ -35,6 +35,7 @@ export const roleKind: ResourceKind<Role, Role> = {
       throw new CommandError('this role needs no login, so it must not have the permission "admin"');
     return withoutDefaults({ grants });
   },
+  laneOf: ({ name }) => name,
   steps({ name, current, desired }, { cluster }) {
     const { auth } = cluster.client;
     if (!desired) return [{ phase: 'remove', run: () => auth.deleteRole(name) }];

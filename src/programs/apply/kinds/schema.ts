@@ -7,7 +7,7 @@ import { runJob } from '../../../content/work.js';
 import { checkAtMost } from '../../../core/model/validate.js';
 import { withoutDefaults } from '../fields.js';
 import type { ResourceKind } from '../resource-kind.js';
-import { checkPatternName } from './names.js';
+import { checkPatternName, namespaceOf } from './names.js';
 
 const spec = z.strictObject({
   file: z.string().min(1).describe('The path of the JSON Schema, inside the directory.'),
@@ -46,6 +46,7 @@ export const schemaKind: ResourceKind<z.infer<typeof spec>, Schema> = {
   },
   // A schema changes before its documents, because the old one may reject their new content. If that happens, the
   // cluster cannot check the new schema against them. The plan has done so with their final content.
+  laneOf: ({ name }) => namespaceOf(name),
   steps({ name, desired }, { cluster, isStable }) {
     const { schemas } = cluster.client.config;
     if (!desired) return [{ phase: 'prepare', run: () => schemas.delete(name) }];

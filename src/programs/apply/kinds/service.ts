@@ -68,6 +68,7 @@ export const serviceKind: ResourceKind<Spec, Service> = {
     checkSettings(present(settings, 'the settings were encoded'));
     return desired;
   },
+  laneOf: ({ name }) => name,
   steps({ name, desired = {} }, { cluster, force, label }) {
     const { namespace, service } = serviceName(name);
     const run = () => cluster.client.registry.putService(namespace, service, settingsOf(desired), { force, ...label });

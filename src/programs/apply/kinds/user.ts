@@ -1,8 +1,9 @@
 import * as z from 'zod';
 import { limits } from '../../../base/limits.js';
-import type { Caller, QuorateClient, UserInfo } from '../../../client/index.js';
+import type { Caller, UserInfo } from '../../../client/index.js';
 import { ROOT_ROLE, ROOT_USER } from '../../../core/model/users.js';
 import { checkAtMost, checkAuthName } from '../../../core/model/validate.js';
+import type { Cluster } from '../cluster.js';
 import { except, secretSource, sortedSet, texts, withoutDefaults } from '../fields.js';
 import type { Outcome, ResourceKind, Step, Violation } from '../resource-kind.js';
 import { SecretValue } from '../secret-value.js';
@@ -22,9 +23,9 @@ export const userKind: ResourceKind<Spec, User> = {
   description: 'Users by name. Tokens, SASL passwords and the users of single sign-on are not managed.',
   spec,
   checkName: (name) => void checkAuthName(name, 'name'),
-  list: async ({ client }) => (await localUsers(client)).map(({ name }) => name),
-  read: async ({ client }) =>
-    (await localUsers(client)).map(({ name, roles, person, hasPassword }) => [
+  list: async (cluster) => (await localUsers(cluster)).map(({ name }) => name),
+  read: async (cluster) =>
+    (await localUsers(cluster)).map(({ name, roles, person, hasPassword }) => [
       name,
       withoutDefaults({
         roles: sortedSet(roles),
@@ -40,6 +41,8 @@ export const userKind: ResourceKind<Spec, User> = {
       checkAtMost('initialPassword', initialPassword.text().length, 'characters', limits.passwordLength);
     return withoutDefaults({ roles: sortedSet(roles), person, initialPassword });
   },
+  // Hashing a password is slow on purpose, and a queue of them would delay logins.
+  laneOf: ({ name, desired }) => (desired?.initialPassword?.isKnown ? '' : name),
   steps({ name, current, desired }, { cluster }) {
     const { auth } = cluster.client;
     if (!desired) return [{ phase: 'remove', run: () => auth.deleteUser(name) }];
@@ -61,7 +64,7 @@ export const userKind: ResourceKind<Spec, User> = {
     if (outcome.changes(userKind).length + outcome.changes(roleKind).length === 0) return;
     const [before, after] = await Promise.all([accountsOf(outcome, 'before'), accountsOf(outcome, 'after')]);
     const declared = outcome.declared(userKind);
-    for (const { name, issuer } of await outcome.cluster.client.auth.users())
+    for (const { name, issuer } of await outcome.cluster.users())
       if (issuer && declared.includes(name))
         yield {
           name,
@@ -77,8 +80,8 @@ export const userKind: ResourceKind<Spec, User> = {
 };
 
 /** Logins create and change the users of single sign-on, so no directory describes, changes or prunes them. */
-async function localUsers(client: QuorateClient): Promise<UserInfo[]> {
-  return (await client.auth.users()).filter(({ issuer }) => !issuer);
+async function localUsers(cluster: Cluster): Promise<UserInfo[]> {
+  return (await cluster.users()).filter(({ issuer }) => !issuer);
 }
 
 interface Accounts {

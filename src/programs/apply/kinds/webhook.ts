@@ -67,6 +67,7 @@ export const webhookKind: ResourceKind<Spec, Webhook> = {
       throw new CommandError('its format and bot secret cannot change together: use a new name');
     return canonical({ url, secret, initialBotSecret, format, events, namespaces, paused: entry.paused });
   },
+  laneOf: ({ name }) => name,
   steps({ name, current, desired }, { cluster }) {
     const { webhooks } = cluster.client;
     if (!desired) return [{ phase: 'remove', run: () => webhooks.delete(name) }];

@@ -5,7 +5,7 @@ import { configService, schemaService } from '../../../wire/proto/gen/quorate.js
 import { onGetNamespace, onPutNamespace } from './namespace-settings.js';
 import { onRemoveNamespace } from './remove-namespace.js';
 import { onCheck, onDeleteSchema, onGetSchema, onListSchemas, onPutSchema } from './schemas.js';
-import { onGetSource } from './source.js';
+import { onGetSource, onGetSources } from './source.js';
 
 export function serveConfigRules(table: Handlers): void {
   table.unary(schemaService.put, onPutSchema);
@@ -14,6 +14,7 @@ export function serveConfigRules(table: Handlers): void {
   table.unary(schemaService.list, onListSchemas);
   table.unary(schemaService.check, onCheck);
   table.unary(configService.getSource, onGetSource);
+  table.unary(configService.getSources, onGetSources);
   table.unary(configService.getNamespace, onGetNamespace);
   table.unary(configService.putNamespace, onPutNamespace);
   table.unary(configService.removeNamespace, onRemoveNamespace);

@@ -66,6 +66,7 @@ const changes = [
 export const nativeRows: readonly Row[] = [
   grpc(configService.get, reads, document),
   grpc(configService.getSource, reads, document),
+  grpc(configService.getSources, reads, { documents: [document] }),
   grpc(configService.getNamespace, reads, document, { lists: true }),
   grpc(configService.putNamespace, ['admin'], { namespace: 'prod', settings: { checkForm: true } }),
   grpc(schemaService.put, ['config write prod/web/*'], { ...schema, text: '{}' }),

@@ -1,0 +1,48 @@
+/** Reads the layers, own values and dependents of many documents in few requests. */
+import { concurrently } from '../base/async/concurrently.js';
+import { Code, QuorateError } from '../base/errors.js';
+import { limits } from '../base/limits.js';
+import { getSource } from '../client/config/layers.js';
+import type { Connection } from '../client/connection/connection.js';
+import type { ConfigDocument, DocumentSource } from '../client/index.js';
+import { configService, type GetSourcesResponse } from '../wire/proto/gen/quorate.js';
+
+const getSources = {
+  method: configService.getSources,
+  convert: ({ sources }: GetSourcesResponse) => sources.map(getSource.convert),
+};
+
+/**
+ * Returns the source of each of these versions.
+ * @throws QuorateError CONFIG_NOT_FOUND, VERSION_NOT_FOUND
+ */
+export async function readSources(
+  connection: Connection,
+  versions: readonly ConfigDocument[],
+): Promise<Map<ConfigDocument, DocumentSource>> {
+  const found = new Map<ConfigDocument, DocumentSource>();
+  for (let at = 0; at < versions.length; ) {
+    const wanted = versions.slice(at, at + limits.pageItems);
+    const sources = await readSome(connection, wanted);
+    if (sources.length === 0) throw new QuorateError('UNKNOWN', `the member returned no source for ${wanted[0]?.name}`);
+    for (const [index, version] of wanted.entries()) {
+      const source = sources[index];
+      if (!source) break;
+      found.set(version, source);
+      at++;
+    }
+  }
+  return found;
+}
+
+/** A member ends a large response early. */
+async function readSome(connection: Connection, versions: readonly ConfigDocument[]): Promise<DocumentSource[]> {
+  const documents = versions.map(({ namespace, key, version }) => ({ namespace, key, version }));
+  try {
+    return await connection.unary(getSources, { documents });
+  } catch (error) {
+    // Members of 0.11 have only GetSource.
+    if (!(error instanceof QuorateError && error.code === Code.UNIMPLEMENTED)) throw error;
+    return concurrently(documents, (document) => connection.unary(getSource, document));
+  }
+}
