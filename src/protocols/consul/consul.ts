@@ -13,6 +13,7 @@ import { type AgentDns, hostEndpoints } from './agent/host-endpoints.js';
 import { catalogEndpoints } from './catalog/catalog.js';
 import { catalogWriteEndpoints } from './catalog/catalog-writes.js';
 import { agentHealthEndpoints, healthEndpoints } from './catalog/health.js';
+import type { NodeIndex } from './catalog/node-index.js';
 import { ReportedChecks } from './checks/checks.js';
 import { infoEndpoints } from './cluster/info.js';
 import { operatorEndpoints, type Survey } from './cluster/operator.js';
@@ -31,9 +32,10 @@ export function serveConsul(
   settings: ConsulSettings,
   survey: Survey,
   dns: AgentDns,
+  nodes: NodeIndex,
   log: Log,
 ): void {
-  const router = new Router(calls, settings, new IgnoredInput(log));
+  const router = new Router(calls, settings, nodes, new IgnoredInput(log));
   router.add(infoEndpoints);
   const renewals = new KeepAliveBatcher(calls.replica);
   router.add(agentEndpoints(new ReportedChecks(renewals)));

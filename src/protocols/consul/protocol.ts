@@ -4,6 +4,7 @@ import { ClusterSurvey } from '../../server/peer-query/cluster-survey.js';
 import type { Protocol } from '../../server/protocol.js';
 import { optionalUnder } from '../disabled.js';
 import type { AgentDns } from './agent/host-endpoints.js';
+import { NodeIndex } from './catalog/node-index.js';
 import { type ConsulSettings, serveConsul } from './consul.js';
 import { DedicatedPort } from './dedicated-port.js';
 
@@ -32,7 +33,9 @@ export function consulProtocol(
       const survey = new ClusterSurvey(calls.replica, clusterName);
       // The first agent that connects starts the resolver.
       const dns = newResolver();
-      serveConsul(own ? [http, own.side] : [http], calls, options, survey, dns, log);
+      const nodes = new NodeIndex(host.instances);
+      serveConsul(own ? [http, own.side] : [http], calls, options, survey, dns, nodes, log);
+      host.addComponent(onStop(() => nodes.stop()));
       host.addComponent(onStop(() => dns.stop()));
     },
     optional: optionalUnder('/v1/', 'consul'),

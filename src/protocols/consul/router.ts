@@ -7,6 +7,7 @@ import { targetOf } from '../../net/http/target.js';
 import type { Calls } from '../../server/call/calls.js';
 import { HttpCall, type HttpDialect, type HttpResponse } from '../../server/http/http-call.js';
 import type { HttpMethod, HttpServer } from '../../server/http/http-server.js';
+import type { NodeIndex } from './catalog/node-index.js';
 import { errorResponse } from './errors.js';
 import type { IgnoredInput } from './http/ignored-input.js';
 import { ConsulRequest, type ConsulSettings } from './http/request.js';
@@ -45,6 +46,7 @@ export class Router {
   constructor(
     private readonly calls: Calls,
     private readonly settings: ConsulSettings,
+    private readonly nodes: NodeIndex,
     private readonly ignored: IgnoredInput,
   ) {}
 
@@ -78,7 +80,7 @@ export class Router {
     else if (!handler) replyPublic(call, methodNotAllowed(method, found.handlers));
     else {
       const serve = (body: Buffer): void => {
-        const parsed = new ConsulRequest(call, this.settings, this.responses, found.path, found.name, body);
+        const parsed = new ConsulRequest(call, this.settings, this.responses, this.nodes, found.path, found.name, body);
         checkScopes(parsed);
         call.onSent = (status) => status === 200 && this.ignored.warnAbout(parsed);
         handler(parsed);

@@ -19,6 +19,7 @@ import { serviceKey, servicesOf } from '../names.js';
 import { type Query, serveHashBlockingQuery } from '../queries/blocking.js';
 import { filterIn } from '../queries/filter.js';
 import { filteredHeader } from '../queries/filtered.js';
+import type { ChangeFilter } from '../queries/shared-watches.js';
 import type { Endpoints } from '../router.js';
 
 export const agentReadEndpoints: Endpoints = {
@@ -74,7 +75,8 @@ function onService(request: ConsulRequest): void {
     authorized = view.key;
     const service = agentServiceJson(view, request.settings.datacenter);
     const contentHash = hashOf(service);
-    found({ index: view.modifyIndex, contentHash, body: JSON.stringify({ ...service, ContentHash: contentHash }) });
+    const body = JSON.stringify({ ...service, ContentHash: contentHash });
+    found({ index: view.modifyIndex, contentHash, body, dependsOn: changesTo(indexKey, view.key) });
   };
   serveHashBlockingQuery(
     request,
@@ -82,6 +84,10 @@ function onService(request: ConsulRequest): void {
     query,
     `${request.queryKey} ${host.node}`,
   );
+}
+
+function changesTo(...keys: readonly Key[]): ChangeFilter {
+  return ({ key }) => keys.includes(key);
 }
 
 /** Hashes a service definition, regardless of the key order in maps such as Meta. */

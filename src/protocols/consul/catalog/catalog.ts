@@ -4,6 +4,7 @@ import { ignoreSplitParameter } from '../../../wire/agent.js';
 import type { ConsulRequest, Json } from '../http/request.js';
 import { filterIn } from '../queries/filter.js';
 import type { Endpoints } from '../router.js';
+import { serveNode } from './node-reading.js';
 import { type Located, serveNodes, serveServices } from './reading.js';
 import { byNodeAndId, catalogServiceJson, checksFor, type NodeView, nodeJson, serviceJson } from './views.js';
 
@@ -11,9 +12,9 @@ export const catalogEndpoints: Endpoints = {
   'catalog/services': { GET: onServices },
   'catalog/service/': { GET: onService },
   'catalog/nodes': { GET: onNodes },
-  'catalog/node/': { GET: (request) => serveNode(request, 'null', '{}') },
+  'catalog/node/': { GET: (request) => onNode(request, 'null', '{}') },
   'catalog/node-services/': {
-    GET: (request) => serveNode(request, '{"Node":null,"Services":null}', '[]'),
+    GET: (request) => onNode(request, '{"Node":null,"Services":null}', '[]'),
   },
 };
 
@@ -110,14 +111,11 @@ function onNodes(request: ConsulRequest): void {
  * @param unknown the response body if the node does not exist
  * @param shape whether the services are a list, or an object by their IDs
  */
-function serveNode(request: ConsulRequest, unknown: string, shape: '[]' | '{}'): void {
+function onNode(request: ConsulRequest, unknown: string, shape: '[]' | '{}'): void {
   const { datacenter } = request.settings;
   const filter = filterIn(request);
-  const wanted = request.nameOf('node');
-  serveNodes(request, (nodes, located) => {
-    const node = nodes.find(({ name }) => name === wanted);
+  serveNode(request, (node, own) => {
     if (!node) return [unknown];
-    const own = located.filter(({ service }) => service.agent.node === wanted);
     const toJson = ({ service }: Located): string | undefined => {
       const json = jsonIfSelected(serviceJson(service), filter);
       return json && shape === '{}' ? `${JSON.stringify(service.agent.id)}:${json}` : json;

@@ -8,7 +8,8 @@ import type { ConsulRequest } from '../http/request.js';
 import { filterIn } from '../queries/filter.js';
 import type { Endpoints } from '../router.js';
 import { jsonIfSelected, listInstances, matchingInstances, nodeFilterIn } from './catalog.js';
-import { serveNodes, serveServices } from './reading.js';
+import { serveNode } from './node-reading.js';
+import { type Located, serveNodes, serveServices } from './reading.js';
 import { serviceNamed, someService } from './service-permissions.js';
 import {
   agentServiceJson,
@@ -16,7 +17,9 @@ import {
   type CheckView,
   checkJson,
   checksFor,
+  checkText,
   isPassing,
+  type NodeView,
   nodeJson,
   nodeOfVersion,
   serviceJson,
@@ -103,29 +106,36 @@ function onChecks(request: ConsulRequest): void {
   const filter = filterIn(request);
   serveServices(request, request.nameOf('service'), (located) => {
     const checks = matchingInstances(request, located).flatMap(({ service }) => service.checks);
-    return jsonList(checks.sort(byNodeAndCheck), (check) => jsonIfSelected(checkJson(check), filter));
+    return checkList(checks, filter);
   });
 }
 
 function onNode(request: ConsulRequest): void {
-  const name = request.nameOf('node');
-  serveChecks(request, ({ node }) => node === name);
+  const list = checksOfNodes(request, () => true);
+  serveNode(request, (node, located) => list(node ? [node] : [], located));
 }
 
 function onState(request: ConsulRequest): void {
   const { name: state } = request;
   if (state === '') throw consulError(400, 'Missing check state');
-  serveChecks(request, ({ status }) => state === 'any' || status === state);
+  serveNodes(
+    request,
+    checksOfNodes(request, ({ status }) => state === 'any' || status === state),
+  );
 }
 
-/** Responds with the matching node checks and service checks. */
-function serveChecks(request: ConsulRequest, matches: (check: CheckView) => boolean): void {
+/** Returns a function that lists the matching node checks and service checks. */
+function checksOfNodes(request: ConsulRequest, matches: (check: CheckView) => boolean) {
   const filter = filterIn(request);
   const isWanted = nodeFilterIn(request);
-  serveNodes(request, (nodes, located) => {
+  return (nodes: readonly NodeView[], located: readonly Located[]): Iterable<string> => {
     const ofNodes = nodes.filter(isWanted).flatMap(({ checks }) => checks);
     const ofServices = located.filter(({ node }) => isWanted(node)).flatMap(({ service }) => service.checks);
-    const checks = [...ofNodes, ...ofServices].filter(matches).sort(byNodeAndCheck);
-    return jsonList(checks, (check) => jsonIfSelected(checkJson(check), filter));
-  });
+    return checkList([...ofNodes, ...ofServices].filter(matches), filter);
+  };
+}
+
+function checkList(checks: CheckView[], filter: ReturnType<typeof filterIn>): Iterable<string> {
+  const toJson = (check: CheckView) => (filter(() => checkJson(check)) ? checkText(check) : undefined);
+  return jsonList(checks.sort(byNodeAndCheck), toJson);
 }

@@ -1,16 +1,17 @@
 /** Reads the instances and nodes behind a catalog or health response, and computes its blocking index. */
 
 import { QuorateError } from '../../../base/errors.js';
-import type { Key } from '../../../base/ids.js';
+import type { Key, Revision } from '../../../base/ids.js';
 import { prefixRange } from '../../../base/ranges.js';
 import type { VersionShare } from '../../../base/registry/traffic.js';
 import { withheldVersions } from '../../../base/registry/withheld.js';
 import { parseAddress } from '../../../base/settings/address.js';
 import { currentVersion } from '../../../core/machine/kv/range-query.js';
 import type { StateMachine } from '../../../core/machine/state-machine.js';
-import { membersService } from '../../../core/model/agent-record.js';
+import { membersService, nodeKey, nodeRoot } from '../../../core/model/agent-record.js';
 import { need, type RequiredPermission } from '../../../core/model/grant.js';
 import { instancePermission } from '../../../core/model/instance-permission.js';
+import type { KeyVersion } from '../../../core/model/key-version.js';
 import type { ReadFilter } from '../../../core/model/read-filter.js';
 import { namespacePrefix, servicePrefix, settingsKey } from '../../../core/model/registry-keys.js';
 import { isSanitized, sanitizeName } from '../../../core/model/sanitize-name.js';
@@ -23,6 +24,7 @@ import { allNodes } from '../names.js';
 import { type QueryResult, serveBlockingQuery } from '../queries/blocking.js';
 import { indexOf } from '../queries/blocking-index.js';
 import { filteredQuery } from '../queries/filtered.js';
+import type { ChangeFilter } from '../queries/shared-watches.js';
 import { entireCatalog, serviceNamed } from './service-permissions.js';
 import { type NodeView, nodeOf, nodeOfRecord, nodeOfVersion, type ServiceView, serviceOf } from './views.js';
 
@@ -31,6 +33,13 @@ export interface Located {
   readonly service: ServiceView;
   /** True if the traffic split gives the instance no traffic. Set only in a query for one service. */
   readonly isWithheld?: boolean;
+}
+
+/** Visits instances in key order, and then passes the revision that it has read. */
+export type Instances = (visit: (version: KeyVersion) => true, done: (revision: Revision) => void) => void;
+
+function instancesUnder({ call }: ConsulRequest, prefix: Key): Instances {
+  return (visit, done) => scan(call, prefix, visit, done);
 }
 
 /** Returns the key prefix of a service's instances. */
@@ -84,12 +93,22 @@ export function serveServices(
   const query = filteredQuery(request, toRead, { body: [...render([])].join('') }, (machine, found, readable) => {
     const split = splitOf(settings && currentVersion(machine, settings.key));
     const settingsIndex = settings ? machine.lastChange(settings) : 0;
-    readServices(request, machine, prefix, readable, (services, index) =>
-      encodeResult(request, Math.max(index, settingsIndex), render(markWithheld(services, split)), found),
-    );
+    readServices(request, machine, prefix, readable, instancesUnder(request, prefix), (services, index) => {
+      const result = {
+        index: Math.max(index, settingsIndex),
+        ...(service !== undefined && service !== membersService && { dependsOn: withoutOtherNodes(services) }),
+      };
+      encodeResult(request, result, render(markWithheld(services, split)), found);
+    });
   });
   const ranges = [prefixRange(prefix), allNodes, ...(settings ? [settings] : [])];
   serveBlockingQuery(request, ranges, query, `${request.queryKey} ${prefix}`);
+}
+
+/** Selects every change, except to the nodes that have none of these instances. */
+function withoutOtherNodes(located: readonly Located[]): ChangeFilter {
+  const nodes = new Set(located.map(({ service }) => nodeKey(service.agent.node)));
+  return ({ key }) => !key.startsWith(nodeRoot) || nodes.has(key);
 }
 
 function markWithheld(located: readonly Located[], split: readonly VersionShare[]): readonly Located[] {
@@ -114,10 +133,10 @@ export function serveNodes(
 ): void {
   const toReadAll = entireCatalog(request, 'read');
   const prefix = rangeOfAll(request);
-  const { node: name, address } = request.clientHost;
+  const { node: name } = request.clientHost;
   const empty = { body: [...render([], [])].join('') };
   const query = filteredQuery(request, toList(request), empty, (machine, found, readable) =>
-    readServices(request, machine, prefix, readable, (services, index) => {
+    readServices(request, machine, prefix, readable, instancesUnder(request, prefix), (services, index) => {
       const nodes = new Map(services.map(({ node }) => [node.name, node]));
       scan(
         request.call,
@@ -128,26 +147,39 @@ export function serveNodes(
           return true;
         },
         () => {
-          if (!nodes.has(name)) nodes.set(name, nodeOfRecord({ name, address }, 1, 1));
+          if (!nodes.has(name)) nodes.set(name, ownNodeOf(request));
           const sorted = [...nodes.values()].sort((a, b) => (a.name < b.name ? -1 : 1));
-          encodeResult(request, Math.max(index, indexOf(machine, allNodes)), render(sorted, services), found);
+          encodeResult(
+            request,
+            { index: Math.max(index, indexOf(machine, allNodes)) },
+            render(sorted, services),
+            found,
+          );
         },
       );
     }),
   );
-  serveBlockingQuery(request, [prefixRange(prefix), allNodes], query, `${request.queryKey} ${name}`);
+  // All hosts that are in the list anyway get the same result.
+  const variantOf = (machine: StateMachine): string =>
+    request.call.permissions.allows(toReadAll) && currentVersion(machine, nodeKey(name)) ? '' : name;
+  serveBlockingQuery(request, [prefixRange(prefix), allNodes], query, request.queryKey, variantOf);
 }
 
-function encodeResult(
+/** Returns the calling host's node, for when it is not registered. */
+export function ownNodeOf({ clientHost: { node: name, address } }: ConsulRequest): NodeView {
+  return nodeOfRecord({ name, address }, 1, 1);
+}
+
+export function encodeResult(
   request: ConsulRequest,
-  index: number,
+  result: Pick<QueryResult, 'index' | 'dependsOn'>,
   pieces: Iterable<string>,
   found: (result: QueryResult) => void,
 ): void {
-  request.call.inSteps(encodeJson(request, pieces), (body) => found({ index, body, isJson: true }));
+  request.call.inSteps(encodeJson(request, pieces), (body) => found({ ...result, body, isJson: true }));
 }
 
-function toList({ namespace }: ConsulRequest): RequiredPermission {
+export function toList({ namespace }: ConsulRequest): RequiredPermission {
   return need.some(need.services('read', namespace));
 }
 
@@ -163,11 +195,12 @@ function tooManyInstances(): QuorateError {
   );
 }
 
-function readServices(
+export function readServices(
   request: ConsulRequest,
   machine: StateMachine,
   prefix: Key,
   readable: ReadFilter,
+  instances: Instances,
   done: (services: readonly Located[], index: number) => void,
 ): void {
   const nodes = new Map<string, NodeView>();
@@ -175,9 +208,7 @@ function readServices(
   const changed = indexOf(machine, prefixRange(prefix));
   const showsAll = readable.permissions.allows(need.services('read', request.namespace));
   let bytes = 0;
-  scan(
-    request.call,
-    prefix,
+  instances(
     (version) => {
       if (!showsAll && !readable.shows(instancePermission('read', version.key))) return true;
       bytes += version.value.length;

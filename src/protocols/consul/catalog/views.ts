@@ -19,6 +19,7 @@ import { healthName, statusName } from '../../../core/model/instance-status.js';
 import type { KeyVersion } from '../../../core/model/key-version.js';
 import { fieldsFrom } from '../../../core/model/protocol-fields.js';
 import { intervalOf, timeoutOf, typeOf } from '../../../foreign/consul/definitions.js';
+import { cachedPer } from '../../../server/registry/derived-cache.js';
 import { type InstanceRow, rowOf } from '../../../server/registry/instance-row.js';
 import { readInstance } from '../../../server/registry/stored-instance.js';
 import { InstanceStatus } from '../../../wire/proto/gen/quorate/v1/InstanceStatus.js';
@@ -160,9 +161,19 @@ const alive: Omit<CheckRecord, 'changedAtMs'> = {
 /** How a lost host appears to a service that self-preservation keeps in use. */
 const held = { status: 'passing', output: 'Agent not live or unreachable; kept by self-preservation' } as const;
 
-export function nodeOfVersion(version: KeyVersion): NodeView {
-  return nodeOfRecord(nodeRecordOf(version), version.createRevision, version.modRevision);
-}
+/** The heap that a node's view takes beside its record's fields. */
+const nodeViewBytes = 600;
+
+export const nodeOfVersion = cachedPer(
+  (version: KeyVersion) => nodeOfRecord(nodeRecordOf(version), version.createRevision, version.modRevision),
+  (_view, { value }) => nodeViewBytes + 4 * value.length,
+);
+
+const synthesizedNodeOf = cachedPer(
+  ({ agent, nodeAddress, createIndex }: ServiceView) =>
+    nodeOfRecord({ name: agent.node, address: nodeAddress }, createIndex, createIndex),
+  () => nodeViewBytes,
+);
 
 export function nodeOfRecord(record: NodeRecord, createIndex: number, modifyIndex: number): NodeView {
   const own =
@@ -181,10 +192,9 @@ export function nodeOfRecord(record: NodeRecord, createIndex: number, modifyInde
 }
 
 /** Returns a service's node. An unregistered node is synthesized from the service's address. */
-export function nodeOf(machine: StateMachine, { agent, nodeAddress, createIndex }: ServiceView): NodeView {
-  const version = currentVersion(machine, nodeKey(agent.node));
-  if (version) return nodeOfVersion(version);
-  return nodeOfRecord({ name: agent.node, address: nodeAddress }, createIndex, createIndex);
+export function nodeOf(machine: StateMachine, service: ServiceView): NodeView {
+  const version = currentVersion(machine, nodeKey(service.agent.node));
+  return version ? nodeOfVersion(version) : synthesizedNodeOf(service);
 }
 
 /** Sorts in Consul's order: by node, then by service ID. */
@@ -326,6 +336,11 @@ export function serviceJson(view: ServiceView): { readonly [name: string]: Json 
     ModifyIndex: modifyIndex,
   };
 }
+
+export const checkText = cachedPer(
+  (check: CheckView) => JSON.stringify(checkJson(check)),
+  ({ length }) => 2 * length,
+);
 
 export function checkJson(check: CheckView): { readonly [name: string]: Json } {
   const { node, id, name, status, notes = '', output = '', service, definition, createIndex, modifyIndex } = check;

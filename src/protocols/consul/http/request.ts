@@ -9,6 +9,7 @@ import { consulError } from '../../../foreign/consul/error.js';
 import { decodeBody } from '../../../foreign/consul/json-body.js';
 import type { HttpCall, HttpResponse } from '../../../server/http/http-call.js';
 import { forwardingAgent, unknownAgent } from '../agent/agent-leases.js';
+import type { NodeIndex } from '../catalog/node-index.js';
 import { nodeOfAddress } from '../names.js';
 import type { SharedResponses } from '../queries/shared-responses.js';
 import { indented } from './json-text.js';
@@ -48,6 +49,7 @@ export class ConsulRequest {
     readonly call: HttpCall,
     readonly settings: ConsulSettings,
     readonly responses: SharedResponses,
+    readonly nodes: NodeIndex,
     /** The endpoint, without /v1/. */
     readonly path: string,
     /** The rest of the path after the endpoint, such as a key or service name. */

@@ -11,7 +11,7 @@ import { keyNamed, keysBelow } from '../names.js';
 import { type QueryResult, serveBlockingQuery, serveConsumerQuery } from '../queries/blocking.js';
 import { indexOf } from '../queries/blocking-index.js';
 import { filteredQuery } from '../queries/filtered.js';
-import { type Item, itemOf, rangesUnder } from './items.js';
+import { type Item, itemsOf, rangesUnder } from './items.js';
 import { MountedDocuments } from './mounted-documents.js';
 import { mountAt, mountsUnder } from './mounts.js';
 
@@ -50,7 +50,7 @@ export function serveList(request: ConsulRequest, format: ListFormat): void {
     function* pieces(): Generator<Piece> {
       for (const json of entries(readable, revision, documents)) {
         if (json === undefined) yield;
-        else if (!listed.has(json)) {
+        else if (format.hasValues || !listed.has(json)) {
           if (!format.hasValues) listed.add(json);
           yield `${count++ === 0 ? '[' : ','}${json}`;
         }
@@ -78,12 +78,11 @@ export function serveList(request: ConsulRequest, format: ListFormat): void {
         .next(machine)
         .filter(
           ({ key }) => !mounts.some(({ prefix }) => key.startsWith(prefix)) && readable.shows(need.keys('read', key)),
-        )
-        .map((each) => ({
-          key: each.key,
-          json: format.hasValues ? format.jsonOf(itemOf(machine, each)) : format.jsonOf(each),
-        }));
-      for (const { key, json } of shown) {
+        );
+      const encoded = format.hasValues
+        ? itemsOf(machine, shown).map((item) => ({ key: item.key, json: format.jsonOf(item) }))
+        : shown.map((each) => ({ key: each.key, json: format.jsonOf(each) }));
+      for (const { key, json } of encoded) {
         if (documents.length > 0) yield* documentsBefore(key);
         yield json;
       }

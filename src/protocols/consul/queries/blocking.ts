@@ -19,7 +19,7 @@ import { LongPoll } from '../../../server/http/long-poll.js';
 import { EncodedResponse, type Fingerprint, type ResponseFormat } from '../http/encoded-response.js';
 import type { ConsulRequest } from '../http/request.js';
 import type { Requester } from './shared-responses.js';
-import type { QueryWaiter } from './shared-watches.js';
+import type { ChangeFilter, QueryWaiter } from './shared-watches.js';
 
 /**
  * An index in the future may come from a cluster that was re-created, so its query must end soon. It still blocks, as on
@@ -45,6 +45,8 @@ export interface QueryResult {
   readonly status?: number;
   /** Extra response headers, such as a non-JSON content type or the ACL filtering flag. */
   readonly headers?: HttpResponse['headers'];
+  /** Narrows the watched ranges. By default, every change in them runs the query again. */
+  readonly dependsOn?: ChangeFilter;
 }
 
 /** Runs a query against the state machine and passes the result to the callback, either synchronously or later. */
@@ -54,14 +56,16 @@ export type Query = (machine: StateMachine, found: (found: QueryResult) => void)
  * Serves a blocking query.
  * @param ranges the key ranges whose changes may affect the result
  * @param queryKey identifies requests that get the same result
+ * @param variantOf distinguishes such requests, if the state decides whether they do
  */
 export function serveBlockingQuery(
   request: ConsulRequest,
   ranges: readonly KeyRange[],
   runQuery: Query,
   queryKey = request.queryKey,
+  variantOf?: (machine: StateMachine) => string,
 ): void {
-  new BlockingQuery(request, ranges, runQuery, queryKey, indexIn(request) || undefined).run();
+  new BlockingQuery(request, ranges, runQuery, queryKey, indexIn(request) || undefined, variantOf).run();
 }
 
 /**
@@ -104,6 +108,7 @@ function isNewer({ index, isHash, contentHash }: QueryResult, known: Known): boo
 class BlockingQuery extends LongPoll implements Requester, QueryWaiter {
   permissions = Permissions.none;
   pollers: readonly Poller[] | undefined;
+  variant = '';
   private end: number;
   private readonly form: ResponseFormat;
   /** Fingerprint of the result that the client already has. */
@@ -119,6 +124,7 @@ class BlockingQuery extends LongPoll implements Requester, QueryWaiter {
     readonly runQuery: Query,
     readonly queryKey: string,
     private readonly known: Known,
+    private readonly variantOf?: (machine: StateMachine) => string,
   ) {
     super(request.call);
     this.form = formOf(request);
@@ -167,6 +173,7 @@ class BlockingQuery extends LongPoll implements Requester, QueryWaiter {
 
   protected read(machine: StateMachine): void {
     this.permissions = this.call.permissions;
+    this.variant = this.variantOf?.(machine) ?? '';
     this.request.responses.find(this, machine);
   }
 
@@ -217,7 +224,7 @@ class BlockingQuery extends LongPoll implements Requester, QueryWaiter {
       return;
     }
     this.seen = response.fingerprint;
-    this.request.responses.watches.add(this, revision);
+    this.request.responses.watches.add(this, revision, shared.found.dependsOn);
     // Later queries wait as usual, or a client without another member would spin.
     if (!this.hasArrivedLate || !this.waitsInVain) call.freshness.cutOffListeners.add(this.onCutOff);
     this.wait(this.end - performance.now());

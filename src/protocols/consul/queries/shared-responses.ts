@@ -11,6 +11,8 @@ import { SharedWatches } from './shared-watches.js';
 export interface Requester {
   readonly call: Pick<HttpCall, 'over' | 'wait' | 'fail'>;
   readonly queryKey: string;
+  /** Distinguishes requests that share a watch, but get different results at this revision. */
+  readonly variant?: string;
   /** Lists are indented while they are built, so such requests share only with each other. */
   readonly isPretty?: boolean;
   /**
@@ -138,8 +140,8 @@ export class SharedResponses {
   }
 }
 
-function keyOf({ queryKey, isPretty }: Requester): string {
-  return isPretty ? `pretty ${queryKey}` : queryKey;
+function keyOf({ queryKey, variant = '', isPretty = false }: Requester): string {
+  return `${isPretty} ${variant.length} ${variant}${queryKey}`;
 }
 
 /** Delivers a response to one waiter. An exception fails that waiter's request, not the request that ran the query. */

@@ -1,5 +1,5 @@
 import type { Revision } from '../../../base/ids.js';
-import type { KeyRange, Watcher } from '../../../replica/watch/types.js';
+import type { KeyChange, KeyRange, KeyVersion, Watcher } from '../../../replica/watch/types.js';
 import { type Waiter, WakeQueue } from '../../../server/call/wake-queue.js';
 import type { HttpCall } from '../../../server/http/http-call.js';
 
@@ -9,6 +9,12 @@ export interface QueryWaiter extends Waiter {
   /** The ranges to watch, which are identical for all waiters with the same query key. */
   readonly ranges: readonly KeyRange[];
 }
+
+/**
+ * Returns false for a change that cannot affect a result. A watch has the filter of its first waiter, so this must hold
+ * whatever a caller's permissions are.
+ */
+export type ChangeFilter = (version: KeyVersion) => boolean;
 
 interface Watch {
   readonly after: Revision;
@@ -31,8 +37,8 @@ export class SharedWatches {
   private readonly watches = new Map<string, Watch>();
   private readonly due = new WakeQueue(maxWokenPerTurn);
 
-  /** Wakes the waiter once, no later than the first change after the given revision. */
-  add(waiter: QueryWaiter, after: Revision): void {
+  /** Wakes the waiter once, no later than the first relevant change after the given revision. */
+  add(waiter: QueryWaiter, after: Revision, dependsOn?: ChangeFilter): void {
     const { call, queryKey, ranges } = waiter;
     const known = this.watches.get(queryKey);
     if (known && known.after <= after) {
@@ -41,11 +47,11 @@ export class SharedWatches {
     }
     // Start the watch at this query's revision, replacing any existing watch. A slow query may have read a revision
     // from before the existing watch started, and would miss the changes in between.
-    const onChange = (): boolean => {
-      this.onChange(queryKey);
+    const onChanges = (_revision: Revision, changes: readonly KeyChange[]): boolean => {
+      if (!dependsOn || changes.some(({ current }) => mayMatter(current, dependsOn))) this.onChange(queryKey);
       return true;
     };
-    const watcher = call.watch(ranges, after, { onChanges: onChange, onCompacted: onChange });
+    const watcher = call.watch(ranges, after, { onChanges, onCompacted: () => this.onChange(queryKey) });
     known?.watcher.cancel();
     this.watches.set(queryKey, { after, watcher, waiters: (known?.waiters ?? new Set<QueryWaiter>()).add(waiter) });
   }
@@ -65,5 +71,14 @@ export class SharedWatches {
   onChange(queryKey: string): void {
     for (const waiter of this.watches.get(queryKey)?.waiters ?? []) this.due.add(waiter);
     this.end(queryKey);
+  }
+}
+
+/** An exception would cancel the watch and leave its queries waiting. Run again, they report the error themselves. */
+function mayMatter(version: KeyVersion, dependsOn: ChangeFilter): boolean {
+  try {
+    return dependsOn(version);
+  } catch {
+    return true;
   }
 }
