@@ -14,6 +14,7 @@ import type { IndexFeed, IndexListener, ServiceIndex } from '../../server/regist
 import { readInstance } from '../../server/registry/stored-instance.js';
 import { type Entry, entryOf } from './entry.js';
 import type { ActionType } from './instance-info.js';
+import { type GroupKind, ListingGroups } from './listing-groups.js';
 import { unauthorizedVips, type VipPolicy } from './vip-policy.js';
 
 /** An instance and its most recent action. */
@@ -41,6 +42,7 @@ export class Directory implements IndexListener {
   generation = 0;
   readonly listeners = new Set<(now: Listing, before: Listing | undefined) => void>();
   readonly prefix: Key;
+  readonly groups = new ListingGroups();
   private readonly listings = new Map<Key, Listing>();
   /**
    * Recent changes and removals, oldest first. Instances loaded at startup count as changed, so a client that fails
@@ -76,6 +78,11 @@ export class Directory implements IndexListener {
 
   get delta(): readonly Listing[] {
     return [...this.removed.values(), ...this.changed.values()];
+  }
+
+  /** Returns the instances of an application, or those with a VIP address. */
+  group(kind: GroupKind, name: string): readonly Listing[] {
+    return this.groups.keysOf(kind, name).flatMap((key) => this.listings.get(key) ?? []);
   }
 
   get(key: Key): Listing | undefined {
@@ -195,6 +202,8 @@ export class Directory implements IndexListener {
     this.changed.delete(now.key);
     this.removed.delete(now.key);
     changes.set(now.key, this.isWithheld(now) ? { ...now, actionType: 'DELETED' } : now);
+    if (this.listings.has(now.key)) this.groups.set(now, this.isWithheld(now));
+    else this.groups.delete(now.key);
     this.generation++;
   }
 }

@@ -13,16 +13,17 @@ import { ResponseClaim } from '../../base/memory/process-memory.js';
 import { omitWithheld } from '../../base/registry/withheld.js';
 import { retainableValue } from '../../core/machine/kv/values.js';
 import { need } from '../../core/model/grant.js';
-import type { Permissions } from '../../core/model/permissions.js';
+import { Permissions } from '../../core/model/permissions.js';
 import type { HttpResponse } from '../../server/http/http-call.js';
 import { type Directory, isUsable, type Listing } from './directory.js';
 import { type Format, json } from './formats.js';
 import { instanceInfo } from './instance-info.js';
+import type { GroupKind } from './listing-groups.js';
 import { empty } from './request.js';
-import { hashOf } from './status.js';
+import { countStatuses, hashOf } from './status.js';
 
 export interface ListQuery {
-  readonly kind: 'all' | 'delta' | 'app' | 'vipAddress' | 'secureVipAddress';
+  readonly kind: 'all' | 'delta' | GroupKind;
   /** The application name or VIP address. */
   readonly name: string;
   readonly format: Format;
@@ -34,7 +35,7 @@ export interface ListQuery {
 
 interface CacheEntry {
   readonly work: SharedWork<HttpResponse>;
-  cached?: { readonly generation: number; readonly response: HttpResponse };
+  cached?: { readonly generation: number | string; readonly response: HttpResponse };
 }
 
 const maxCachedLists = 64;
@@ -64,7 +65,11 @@ export class Lists {
       work: new SharedWork(() => this.oneAtATime.run(() => this.refresh(cache, query))),
     };
     this.cache.set(key, cache);
-    return cache.cached?.generation === this.directory.generation ? cache.cached.response : cache.work.result();
+    return cache.cached?.generation === this.generationOf(query) ? cache.cached.response : cache.work.result();
+  }
+
+  private generationOf({ kind, name }: ListQuery): number | string {
+    return kind === 'all' || kind === 'delta' ? this.directory.generation : this.directory.groups.versionOf(kind, name);
   }
 
   private idOf(permissions: Permissions): number {
@@ -76,7 +81,7 @@ export class Lists {
   private async refresh(cache: CacheEntry, query: ListQuery): Promise<HttpResponse> {
     // Instances may have changed while this list waited for its turn.
     this.directory.refresh();
-    const { generation } = this.directory;
+    const generation = this.generationOf(query);
     if (cache.cached?.generation === generation) return cache.cached.response;
     const claim = new ResponseClaim();
     const response = await this.make(query, claim).finally(() => claim.release());
@@ -85,25 +90,28 @@ export class Lists {
   }
 
   private async make(query: ListQuery, claim: ResponseClaim): Promise<HttpResponse> {
-    const { kind, format } = query;
-    const isWanted = (listing: Listing) => matches(listing, query) && mayRead(query.permissions, listing);
-    const listed = this.applySplits(this.directory.all.filter(isWanted), query);
-    const version = kind === 'delta' ? this.version() : 1;
-    const applications = await this.write(
-      kind === 'delta' ? this.directory.delta.filter(isWanted) : listed,
-      format,
-      claim,
-    );
+    const { kind, format, permissions } = query;
+    const isDelta = kind === 'delta';
+    const listed = isDelta ? this.directory.delta.filter((each) => mayRead(permissions, each)) : this.listed(query);
+    const hash = hashOf(isDelta ? this.statusCounts(query) : countStatuses(listed));
+    const version = isDelta ? this.version() : 1;
+    const applications = await this.write(listed, format, claim);
     if (kind !== 'app')
-      return encoded(
-        format.document('applications', format.applications(version, hashOf(listed), applications)),
-        query,
-      );
+      return encoded(format.document('applications', format.applications(version, hash, applications)), query);
     const [application] = applications;
     return application === undefined ? empty(404) : encoded(format.document('application', application), query);
   }
 
-  private applySplits(matches: Listing[], { kind, isForPeer }: ListQuery): Listing[] {
+  /** A delta has the hash of the full registry. */
+  private statusCounts(query: ListQuery) {
+    return query.permissions === Permissions.all
+      ? this.directory.groups.statusCounts
+      : countStatuses(this.listed(query));
+  }
+
+  private listed({ kind, name, permissions, isForPeer }: ListQuery): Listing[] {
+    const all = kind === 'all' || kind === 'delta' ? this.directory.all : this.directory.group(kind, name);
+    const matches = all.filter((listing) => mayRead(permissions, listing));
     if (isForPeer) return matches;
     const isWithheld = (listing: Listing) => this.directory.isWithheld(listing);
     // The full registry must agree with the delta. The directory has already left each service its usable instances.
@@ -139,11 +147,6 @@ export class Lists {
 
 export function mayRead(permissions: Permissions, { instance }: Pick<Listing, 'instance'>): boolean {
   return permissions.isAdmin || permissions.allows(need.service('read', instance.namespace, instance.service));
-}
-
-function matches({ details }: Listing, { kind, name }: ListQuery): boolean {
-  if (kind === 'all' || kind === 'delta') return true;
-  return kind === 'app' ? details.app === name : (details.verbatim[kind]?.split(',').includes(name) ?? false);
 }
 
 async function encoded(text: Buffer, { format, acceptsGzip }: ListQuery): Promise<HttpResponse> {

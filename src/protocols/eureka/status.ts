@@ -29,13 +29,17 @@ export function statusOverrideOf(overriddenStatus: Status | undefined): Status |
   return overriddenStatus === 'UNKNOWN' || overriddenStatus === 'UP' ? undefined : overriddenStatus;
 }
 
+export function countStatuses(instances: readonly { readonly status: Status }[]): Map<Status, number> {
+  const counts = new Map<Status, number>();
+  for (const { status } of instances) counts.set(status, (counts.get(status) ?? 0) + 1);
+  return counts;
+}
+
 /**
  * Computes `apps__hashcode`, such as `DOWN_1_UP_7_`. A client whose own hash differs after applying a delta fetches the
  * full registry.
  */
-export function hashOf(instances: readonly { readonly status: Status }[]): string {
-  const counts = new Map<Status, number>();
-  for (const { status } of instances) counts.set(status, (counts.get(status) ?? 0) + 1);
+export function hashOf(counts: ReadonlyMap<Status, number>): string {
   return [...counts]
     .map(([status, count]) => `${status}_${count}_`)
     .sort()
