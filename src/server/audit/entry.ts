@@ -103,7 +103,8 @@ export class TimeField {
 
 const needsEscape = /[^ !#-[\]-~]/;
 
-function escaped(text: string): string {
+/** Returns a string as an entry has it between the quotes. */
+export function escaped(text: string): string {
   return needsEscape.test(text) ? ascii(JSON.stringify(text)).slice(1, -1) : text;
 }
 

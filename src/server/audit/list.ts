@@ -6,6 +6,7 @@ import type { AuditEntry, ListAuditRequest } from '../../wire/proto/gen/quorate.
 import { chunkBytes, NEWLINE } from './chain.js';
 import { type AuditDirectory, begunAtMs, ifMissing } from './directory.js';
 import { entryOf, filterOf } from './filter.js';
+import { isAllBefore, prefilterOf } from './prefilter.js';
 
 export interface Page {
   readonly entries: AuditEntry[];
@@ -21,6 +22,7 @@ export async function listPage(
   scanBytes: number = limits.auditScanBytes,
 ): Promise<Page> {
   const matches = filterOf(request);
+  const mayMatch = prefilterOf(request);
   const from = cursorOf(request.pageToken);
   const maxEntries = Math.min(request.limit || limits.auditPageEntries, limits.auditPageEntries);
   const entries: AuditEntry[] = [];
@@ -30,20 +32,19 @@ export async function listPage(
     if (from && file > from.file) continue;
     for await (const { text, start } of backwards(directory.pathOf(file), file === from?.file ? from.end : undefined)) {
       let end = start + text.length;
-      let newestMs = 0;
-      for (const line of text.split('\n').reverse()) {
+      // A chunk without a match is skipped like one long line.
+      for (const line of mayMatch(text) ? text.split('\n').reverse() : [text]) {
         if (entries.length === maxEntries || taken >= limits.auditPageBytes || read >= scanBytes)
           return { entries, tokens, nextPageToken: `${file}:${end}` };
         end -= line.length + 1;
         read += line.length + 1;
-        const entry = entryOf(line);
-        newestMs = Math.max(newestMs, entry?.atMs ?? 0);
+        const entry = mayMatch(line) ? entryOf(line) : undefined;
         if (!entry || !matches(entry)) continue;
         entries.push(entry);
         tokens.push(`${file}:${end + line.length + 1}`);
         taken += line.length;
       }
-      if (newestMs > 0 && newestMs < request.sinceMs) return { entries, tokens, nextPageToken: '' };
+      if (isAllBefore(text, request.sinceMs)) return { entries, tokens, nextPageToken: '' };
     }
   }
   return { entries, tokens, nextPageToken: '' };
