@@ -5,8 +5,10 @@ import { formatAddress, withoutBrackets } from '../../../base/settings/address.j
 import { currentVersion } from '../../../core/machine/kv/range-query.js';
 import { lostSince, type NodeRecord, nodeRecordOf, nodeRoot } from '../../../core/model/agent-record.js';
 import { need } from '../../../core/model/grant.js';
+import type { KeyVersion } from '../../../core/model/key-version.js';
 import type { Call } from '../../../server/call/call.js';
 import { keysBelow, readEach, walkKeys } from '../../../server/paging/walk.js';
+import { cachedPer } from '../../../server/registry/derived-cache.js';
 import type { IndexedService } from '../../../server/registry/indexed-service.js';
 import type { InstanceRow } from '../../../server/registry/instance-row.js';
 import type { ServiceIndex } from '../../../server/registry/service-index.js';
@@ -31,10 +33,16 @@ interface Residents {
   readonly nodes: NodeRecord[];
 }
 
+/** A host with just enough to sort it. Only those that are listed get described. */
+interface Ranked extends Pick<Host, 'address' | 'needsAttention'> {
+  readonly residents: Residents;
+}
+
 export function hostRoutes(index: ServiceIndex) {
   function readHosts<Res>(
     call: Call<Res>,
     input: Parameters<typeof freshnessOf>[0],
+    isWanted: (address: string) => boolean,
     done: (hosts: ReadonlyMap<string, Residents>, revision: number) => void,
   ): void {
     call.require(need.some(need.services('read')));
@@ -42,7 +50,7 @@ export function hostRoutes(index: ServiceIndex) {
       const { revision } = index;
       readNodes(call, (nodes) => {
         const showsIdleNodes = call.permissions.allows(need.services('read'));
-        const steps = byAddress(visibleServices(index, call.permissions), nodes, showsIdleNodes);
+        const steps = byAddress(visibleServices(index, call.permissions), nodes, showsIdleNodes, isWanted);
         call.inSteps(steps, (hosts) => done(hosts, revision));
       });
     });
@@ -50,28 +58,42 @@ export function hostRoutes(index: ServiceIndex) {
 
   return {
     'GET /hosts': json((input, call) =>
-      readHosts(call, input, (hosts, revision) =>
-        call.inSteps(firstHosts(hosts, input.q ?? ''), (found) => call.reply({ revision, ...found })),
+      readHosts(
+        call,
+        input,
+        () => true,
+        (hosts, revision) =>
+          call.inSteps(firstHosts(hosts, input.q ?? ''), (found) => call.reply({ revision, ...found })),
       ),
     ),
-    'GET /host': json((input, call) =>
-      readHosts(call, input, (hosts, revision) => {
-        const address = canonical(input.address);
-        const residents = hosts.get(address) ?? { instances: [], nodes: [] };
-        const shown = residents.instances.toSorted(unhealthyFirst).slice(0, maxRows);
-        shown.sort((a, b) => unhealthyFirst(a, b) || (pathOf(a) < pathOf(b) ? -1 : 1));
-        const describe = ({ row }: HostEntry): HostedInstance | undefined => {
-          const service = index.service(row);
-          const instance = service.view(describerOf)(row, call.machine);
-          return instance && { ...service.name, ...instance };
-        };
-        readEach(call, shown, describe, (instances) =>
-          call.reply({ revision, host: hostOf(address, residents), instances }),
-        );
-      }),
-    ),
+    'GET /host': json((input, call) => {
+      const address = canonical(input.address);
+      readHosts(
+        call,
+        input,
+        (each) => each === address,
+        (hosts, revision) => {
+          const residents = hosts.get(address) ?? { instances: [], nodes: [] };
+          const shown = residents.instances.toSorted(unhealthyFirst).slice(0, maxRows);
+          shown.sort((a, b) => unhealthyFirst(a, b) || (pathOf(a) < pathOf(b) ? -1 : 1));
+          const describe = ({ row }: HostEntry): HostedInstance | undefined => {
+            const service = index.service(row);
+            const instance = service.view(describerOf)(row, call.machine);
+            return instance && { ...service.name, ...instance };
+          };
+          readEach(call, shown, describe, (instances) =>
+            call.reply({ revision, host: hostOf(address, residents), instances }),
+          );
+        },
+      );
+    }),
   } satisfies Partial<RouteHandlers>;
 }
+
+const nodeOf = cachedPer(
+  (version: KeyVersion) => nodeRecordOf(version),
+  (_record, { value }) => 4 * value.length,
+);
 
 function readNodes<Res>(call: Call<Res>, done: (nodes: NodeRecord[]) => void): void {
   const nodes: NodeRecord[] = [];
@@ -80,7 +102,7 @@ function readNodes<Res>(call: Call<Res>, done: (nodes: NodeRecord[]) => void): v
     keysBelow(nodeRoot),
     (key, machine) => {
       const version = currentVersion(machine, key);
-      if (version) nodes.push(nodeRecordOf(version));
+      if (version) nodes.push(nodeOf(version));
       return true;
     },
     () => done(nodes),
@@ -92,6 +114,7 @@ function* byAddress(
   services: readonly IndexedService[],
   nodes: readonly NodeRecord[],
   showsIdleNodes: boolean,
+  isWanted: (address: string) => boolean,
 ): Steps<Map<string, Residents>> {
   const hosts = new Map<string, Residents>();
   const at = (address: string): Residents => {
@@ -102,12 +125,12 @@ function* byAddress(
   const meter = new StepMeter();
   for (const service of services)
     for (const entry of service.view(hostEntriesOf)) {
-      at(entry.address).instances.push(entry);
+      if (isWanted(entry.address)) at(entry.address).instances.push(entry);
       if (meter.add(0)) yield;
     }
   for (const node of nodes) {
     const address = canonical(node.address);
-    if (showsIdleNodes || hosts.has(address)) at(address).nodes.push(node);
+    if (isWanted(address) && (showsIdleNodes || hosts.has(address))) at(address).nodes.push(node);
     if (meter.add(0)) yield;
   }
   return hosts;
@@ -129,23 +152,23 @@ function canonical(address: string): string {
 /** Counts the matching hosts and keeps the first of them, without ever sorting all of them at once. */
 function* firstHosts(all: ReadonlyMap<string, Residents>, query: string) {
   const words = [...new Set(query.toLowerCase().split(/\s+/).filter(Boolean))];
-  const first = (hosts: Host[]) => hosts.sort(byAttentionAndAddress).slice(0, maxRows);
+  const first = (hosts: Ranked[]) => hosts.sort(byAttentionAndAddress).slice(0, maxRows);
   const meter = new StepMeter();
-  let hosts: Host[] = [];
+  let hosts: Ranked[] = [];
   let [count, attentionCount] = [0, 0];
   for (const [address, residents] of all) {
     const text = words.length > 0 ? searchText(address, residents) : '';
     if (meter.add(text.length * words.length)) yield;
     if (!words.every((word) => text.includes(word))) continue;
-    const host = hostOf(address, residents);
+    const host = { address, residents, needsAttention: needsAttention(residents) };
     count++;
     if (host.needsAttention) attentionCount++;
     if (hosts.push(host) === 2 * maxRows) hosts = first(hosts);
   }
-  return { hosts: first(hosts), count, attentionCount };
+  return { hosts: first(hosts).map(({ address, residents }) => hostOf(address, residents)), count, attentionCount };
 }
 
-function byAttentionAndAddress(a: Host, b: Host): number {
+function byAttentionAndAddress(a: Ranked, b: Ranked): number {
   // Comparing lengths first puts 10.0.0.9 before 10.0.0.10.
   const byLength = a.address.length - b.address.length;
   return Number(b.needsAttention) - Number(a.needsAttention) || byLength || (a.address < b.address ? -1 : 1);
@@ -169,6 +192,10 @@ function pathOf({ row }: HostEntry): string {
   return `${row.namespace}/${row.service}/${row.id}`;
 }
 
+function needsAttention({ instances, nodes }: Residents): boolean {
+  return instances.some(isUnhealthy) || nodes.some((node) => lostSince(node) !== undefined);
+}
+
 function hostOf(address: string, { instances, nodes }: Residents): Host {
   const states: Host['states'] = {};
   for (const { state } of instances) states[state] = (states[state] ?? 0) + 1;
@@ -184,6 +211,6 @@ function hostOf(address: string, { instances, nodes }: Residents): Host {
     services: services.slice(0, maxLabels),
     serviceCount: services.length,
     zones: [...new Set(instances.map(({ row }) => row.zone))].filter(Boolean).sort().slice(0, maxLabels),
-    needsAttention: instances.some(isUnhealthy) || lostFirst[0]?.lostSinceMs !== undefined,
+    needsAttention: needsAttention({ instances, nodes }),
   };
 }
