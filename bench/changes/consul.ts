@@ -3,7 +3,7 @@ import { Api } from '../consul/api.js';
 import { ConsulAgent } from '../consul/consul-agent.js';
 import { inParallel } from '../in-parallel.js';
 import type { Fixture, Group } from './group.js';
-import { cpuMsOf, cpuMsWhenIdle, startMember } from './servers.js';
+import { cpuMsOf, cpuMsWhenIdle, orClose, startMember } from './servers.js';
 
 const servicesPerNode = 4;
 const keysPerService = 5;
@@ -47,7 +47,7 @@ async function fill(api: Api, pid: number, size: number, stop: () => Promise<voi
     api.close();
     return stop();
   };
-  try {
+  await orClose(close, async () => {
     await inParallel(size / servicesPerNode, 16, async (node) => {
       for (let n = 0; n < servicesPerNode; n++) await register(api, node * servicesPerNode + n, 'first');
     });
@@ -58,10 +58,7 @@ async function fill(api: Api, pid: number, size: number, stop: () => Promise<voi
         Array.from({ length: keysPerTxn }, (_, n) => ({ KV: { Verb: 'set', Key: `app/${txn}/${n}`, Value } })),
       ),
     );
-  } catch (error) {
-    await close();
-    throw error;
-  }
+  });
   let changes = 0;
   return {
     close,

@@ -6,13 +6,26 @@ import { program as consul, missingConsul } from '../../test/protocols/consul/ju
 import { median } from '../../test/support/median.js';
 import { isNamed, parseInteger } from '../arguments.js';
 import { quorateWith, root } from '../cluster/quorate.js';
+import { firstReads, watchedReads } from './adapters.js';
+import { auditSearch } from './audit.js';
 import { consulCatalog } from './consul.js';
 import { binding, fileSync } from './consumers.js';
 import { distantCommands } from './distant-commands.js';
 import type { Figures, Fixture, Group } from './group.js';
 import { layeredApply } from './layered-apply.js';
+import { relays } from './relays.js';
 
-const groups: readonly Group[] = [binding, fileSync, layeredApply, distantCommands, consulCatalog];
+const groups: readonly Group[] = [
+  binding,
+  fileSync,
+  layeredApply,
+  distantCommands,
+  consulCatalog,
+  firstReads,
+  watchedReads,
+  auditSearch,
+  ...relays,
+];
 
 const usageText = `npm run bench -- changes [options]
   --only row,row   run only these rows; a name may end in *

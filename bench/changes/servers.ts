@@ -40,3 +40,13 @@ export async function cpuMsOf(pid: number, action: () => Promise<unknown>): Prom
   await action();
   return (await cpuMsWhenIdle(pid)) - before;
 }
+
+/** Runs the rest of a fixture's setup, and closes the fixture if that fails. */
+export async function orClose<T>(close: () => Promise<void>, setUp: () => Promise<T>): Promise<T> {
+  try {
+    return await setUp();
+  } catch (error) {
+    await close();
+    throw error;
+  }
+}
