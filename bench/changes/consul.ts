@@ -11,8 +11,9 @@ const blockedHosts = 20;
 /** Consul's limit for a transaction. */
 const keysPerTxn = 50;
 
-/** Each row's query. The others are read once after a change that they show. */
+/** The queries that wait during a change. `consul-write` is the same change without them. */
 const blocking = { 'consul-node': 'catalog/node', 'consul-node-health': 'health/node' };
+/** The queries that are read once after a change that they show. */
 const lists = {
   'consul-services': 'catalog/services',
   'consul-checks': 'health/state/any',
@@ -20,7 +21,7 @@ const lists = {
 };
 
 export const consulCatalog: Group = {
-  rows: Object.keys({ ...blocking, ...lists }),
+  rows: ['consul-write', ...Object.keys({ ...blocking, ...lists })],
   sizes: [200, 2_000],
   async prepare(checkout, size) {
     const { client, pid, stop } = await startMember({ checkout });
@@ -65,6 +66,7 @@ async function fill(api: Api, pid: number, size: number, stop: () => Promise<voi
     async measure(row) {
       const tag = `change-${++changes}`;
       const change = () => (row === 'consul-keys' ? api.put(`kv/app/${tag}`, tag) : register(api, size - 1, tag));
+      if (row === 'consul-write') return { 'server CPU, ms': await cpuMsOf(pid, change) };
       const cpuMs =
         row in blocking
           ? await withBlockedHosts(api, pid, blocking[row as keyof typeof blocking], change)

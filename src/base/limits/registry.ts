@@ -99,6 +99,6 @@ export const registryLimits = {
   healthDrainMs: 1_000,
   /** Timeout for reporting health check results to the cluster, after which the member retries. */
   healthReportMs: 5_000,
-  /** Size of the cache of encoded instances, which holds about 50,000 typical ones, or fewer if selectors are used. */
+  /** Size of the cache of encoded instances and Consul lists. Without selectors, it holds about 50,000 typical instances. */
   instanceCacheBytes: 16 * 1024 * 1024,
 } as const;

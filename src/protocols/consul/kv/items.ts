@@ -38,23 +38,12 @@ export function itemOf(machine: StateMachine, version: KeyVersion): Item {
   return assembled(machine, version, (key) => currentVersion(machine, key));
 }
 
-/** Like itemOf, for a page of keys in order. Few keys have companion records, so it finds those in one pass. */
-export function itemsOf(machine: StateMachine, versions: readonly KeyVersion[]): Item[] {
-  const [first, last] = [versions[0], versions.at(-1)];
-  if (!first || !last) return [];
-  const accompanied = new Set(
-    [itemRoot, lockRoot].flatMap((root) => {
-      const range = { key: companionKey(root, first.key), end: `${companionKey(root, last.key)}\0` as Key };
-      return machine.changedKeys(range, 0).map((key) => key.slice(root.length));
-    }),
-  );
-  return versions.map((version) => {
-    if (accompanied.has(version.key)) return itemOf(machine, version);
-    const { key, value, createRevision: createIndex, modRevision, lease } = version;
-    const modifyIndex = Math.max(modRevision, machine.graveyard.lastRelease(key));
-    const { flags, lockIndex } = plain;
-    return { key, value, flags, lockIndex, session: undefined, createIndex, modifyIndex, lease };
-  });
+/** Like itemOf, for a key that is known to have no companion records. */
+export function plainItemOf(machine: StateMachine, version: KeyVersion): Item {
+  const { key, value, createRevision: createIndex, modRevision, lease } = version;
+  const modifyIndex = Math.max(modRevision, machine.graveyard.lastRelease(key));
+  const { flags, lockIndex } = plain;
+  return { key, value, flags, lockIndex, session: undefined, createIndex, modifyIndex, lease };
 }
 
 function assembled(machine: StateMachine, version: KeyVersion, get: Get): Item {

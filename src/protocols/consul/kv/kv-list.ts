@@ -11,7 +11,8 @@ import { keyNamed, keysBelow } from '../names.js';
 import { type QueryResult, serveBlockingQuery, serveConsumerQuery } from '../queries/blocking.js';
 import { indexOf } from '../queries/blocking-index.js';
 import { filteredQuery } from '../queries/filtered.js';
-import { type Item, itemsOf, rangesUnder } from './items.js';
+import { runsJson } from './item-runs.js';
+import { type Item, itemJson, itemOf, rangesUnder } from './items.js';
 import { MountedDocuments } from './mounted-documents.js';
 import { mountAt, mountsUnder } from './mounts.js';
 
@@ -19,12 +20,12 @@ export type ListFormat = {
   /** The response if there are no entries. */
   readonly empty: Pick<QueryResult, 'body' | 'status'>;
 } & (
-  | { readonly hasValues: true; jsonOf(item: Item): string }
+  | { readonly hasValues: true }
   // Keys with the same JSON are listed once.
   | { readonly hasValues: false; jsonOf(item: Pick<Item, 'key'>): string }
 );
 
-const page = { pageKeys: 100, pageBytes: 128 * 1024 };
+const page = { pageKeys: 500, pageBytes: 128 * 1024 };
 
 export function serveList(request: ConsulRequest, format: ListFormat): void {
   const { call, name } = request;
@@ -67,7 +68,7 @@ export function serveList(request: ConsulRequest, format: ListFormat): void {
     function* documentsBefore(key?: Key): Generator<string> {
       for (let next = documents.at(-1); next && (key === undefined || next.key < key); next = documents.at(-1)) {
         documents.pop();
-        yield format.jsonOf(next);
+        yield format.hasValues ? itemJson(next) : format.jsonOf(next);
       }
     }
     const options = { ...page, keysOnly: !format.hasValues };
@@ -79,12 +80,16 @@ export function serveList(request: ConsulRequest, format: ListFormat): void {
         .filter(
           ({ key }) => !mounts.some(({ prefix }) => key.startsWith(prefix)) && readable.shows(need.keys('read', key)),
         );
-      const encoded = format.hasValues
-        ? itemsOf(machine, shown).map((item) => ({ key: item.key, json: format.jsonOf(item) }))
-        : shown.map((each) => ({ key: each.key, json: format.jsonOf(each) }));
-      for (const { key, json } of encoded) {
-        if (documents.length > 0) yield* documentsBefore(key);
-        yield json;
+      if (format.hasValues && documents.length === 0) yield* runsJson(machine, shown);
+      else {
+        const encoded = shown.map((each) => ({
+          key: each.key,
+          json: format.hasValues ? itemJson(itemOf(machine, each)) : format.jsonOf(each),
+        }));
+        for (const { key, json } of encoded) {
+          if (documents.length > 0) yield* documentsBefore(key);
+          yield json;
+        }
       }
       if (!pages.done) yield;
     }

@@ -61,7 +61,7 @@ function rawResult({ modifyIndex, value }: Item): QueryResult {
 }
 
 function onRecurse(request: ConsulRequest): void {
-  serveList(request, { hasValues: true, empty: notFound, jsonOf: itemJson });
+  serveList(request, { hasValues: true, empty: notFound });
 }
 
 function onKeys(request: ConsulRequest): void {

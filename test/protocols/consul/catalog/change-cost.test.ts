@@ -131,6 +131,46 @@ it('a list of keys reads the records of locks and flags only for the keys that h
   for (let n = 0; n < 10; n++) expect([json[n]]).toEqual((await consul.get(`kv/app/${n}`)).json);
 });
 
+it('a list of keys serializes only the neighbors of a new key again', async () => {
+  for (let txn = 0; txn < 4; txn++)
+    await consul.put(
+      'txn',
+      Array.from({ length: 60 }, (_, n) => ({ KV: { Verb: 'set', Key: `app/${txn}/${100 + n}` } })),
+    );
+  await consul.get('kv/app/?recurse');
+  await consul.put('kv/app/0/110a', 'x');
+  const stringify = vi.spyOn(JSON, 'stringify');
+  expect((await consul.get('kv/app/?recurse')).json).toHaveLength(241);
+  expect(stringify.mock.calls.filter(([key]) => typeof key === 'string' && key.startsWith('app/')).length).toBeLessThan(
+    64,
+  );
+});
+
+it.each(chosenSeeds([1, 2]))('a list of keys agrees with a txn, for each caller: seed %i', async (seed) => {
+  const random = seededRandom(seed);
+  const users = new Users(consul.api.replica).enable();
+  const root = consul.withHeaders({ 'x-consul-token': users.session('root') });
+  const grants = [...'0248'].map((digit) => `key read app/${digit}*`);
+  const narrow = consul.withHeaders({ 'x-consul-token': users.with(...grants).secret });
+  let session = await root.session({ LockDelay: '0s' });
+  for (let step = 0; step < 50; step++) {
+    const [path, choice] = [`kv/app/${Math.floor(random() * 50)}`, random()];
+    if (choice < 0.65) await root.put(path, String(step));
+    else if (choice < 0.85) await root.delete(path);
+    else if (choice < 0.88) await root.put(`${path}?flags=${step}`, 'x');
+    else if (choice < 0.94) await root.put(`${path}?acquire=${session}`, 'x');
+    else {
+      await root.put(`session/destroy/${session}`);
+      session = await root.session({ LockDelay: '0s' });
+    }
+    const caller = random() < 0.7 ? root : narrow;
+    const { Results } = (await caller.put('txn', [{ KV: { Verb: 'get-tree', Key: 'app/' } }])).json;
+    expect((await caller.get('kv/app/?recurse')).json ?? []).toEqual(
+      (Results ?? []).map(({ KV }: { KV: object }) => KV),
+    );
+  }
+});
+
 /** Instances of other protocols get their node from their address. */
 const addresses = ['127.0.0.2', '127.0.0.3'];
 const nodes = ['a', 'ip-127-0-0-2', 'ip-127-0-0-3'];
