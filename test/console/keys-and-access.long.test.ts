@@ -349,10 +349,11 @@ describeInBrowser('raw keys, roles and tokens in the console', (visit) => {
   });
 
   it('lets a user who is no administrator change their password, and stay logged in', async () => {
+    await root.auth.addUser('dora', { password: 'password of dora', roles: ['web'] });
     const page = await (await visit(cluster.endpoints)).open('/keys');
     const dialog = page.getByRole('dialog');
-    await logIn(page, 'ann');
-    await page.getByLabel('User menu for ann').click();
+    await logIn(page, 'dora');
+    await page.getByLabel('User menu for dora').click();
     await press(page, 'Change password');
     await dialog.getByLabel('New password', { exact: true }).fill('a better one');
     await dialog.getByLabel('Repeat').fill('a bitter one');
@@ -365,7 +366,7 @@ describeInBrowser('raw keys, roles and tokens in the console', (visit) => {
     await put('app/afterward', 'v');
     await page.goto('/keys?prefix=app/afterward');
     await sees(page.locator('tbody'), 'afterward');
-    await expect(root.auth.login('ann', 'password of ann')).rejects.toMatchObject({ reason: 'LOGIN_FAILED' });
-    await root.auth.login('ann', 'a better one');
+    await expect(root.auth.login('dora', 'password of dora')).rejects.toMatchObject({ reason: 'LOGIN_FAILED' });
+    await root.auth.login('dora', 'a better one');
   });
 });
