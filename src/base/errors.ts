@@ -219,6 +219,17 @@ export const reasons = {
    */
   DIRECTORY_CONFLICT: Code.FAILED_PRECONDITION,
   /**
+   * A lock has 10,000 waiters, or its name is the prefix of as many other keys.
+   * @action Use a name that no other keys start with, or fewer waiters.
+   */
+  LOCK_QUEUE_FULL: Code.FAILED_PRECONDITION,
+  /**
+   * Raised by the client. A lock's holder or waiter could not renew its lease in time, its key was deleted, or the
+   * cluster was restored.
+   * @action Stop the work, release the lock, and acquire it again.
+   */
+  LOCK_LOST: Code.ABORTED,
+  /**
    * The release has ended, or is not at the expected step.
    * @action Read the release again before you retry.
    * @metadata `release`, `state`, `step`

@@ -129,6 +129,7 @@ describe('export', () => {
     CompareService: noData,
     DirectoryService: '`apply` records its ownership again',
     KeyService: 'is exported',
+    LockService: 'its keys end with their leases',
     ProtectionService: noData,
     SecretService: 'its keys never leave the cluster',
     UndoService: noData,

@@ -46,6 +46,12 @@ export const requestLimits = {
   keysPerDelete: 10_000,
   /** Maximum size of a key or prefix that `KeyService` writes. Its commands repeat the key several times. */
   editedKeyBytes: 16 * KiB,
+  /** Maximum size of a lock's name. */
+  lockNameBytes: KiB,
+  /** Maximum keys under a lock's name, including its holder and waiters. Each handover scans them. */
+  keysPerLock: 10_000,
+  /** The default TTL of a lock's lease. */
+  lockTtlMs: 15_000,
   /** Maximum nesting depth of a JSON request body. */
   jsonDepth: 100,
   /** Timeout for a request that specifies no deadline. */

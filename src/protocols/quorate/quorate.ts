@@ -22,6 +22,7 @@ import type { HttpApiOptions } from './http/http-api.js';
 import { serveInvalidRecords } from './invalid-records.js';
 import { serveIssuers } from './issuers.js';
 import { serveKeys } from './keys/keys.js';
+import { serveLocks } from './locks/locks.js';
 import { serveQuotas } from './quotas.js';
 import { serveRegion } from './region.js';
 import { serveRegistry } from './registry.js';
@@ -45,6 +46,7 @@ export const nativeServices = [
   'quorate.v1.QuotaService',
   'quorate.v1.WebhookService',
   'quorate.v1.KeyService',
+  'quorate.v1.LockService',
   'quorate.v1.DirectoryService',
   'quorate.v1.ProtectionService',
   'quorate.v1.ChangeService',
@@ -76,6 +78,7 @@ export function serveQuorate(grpc: GrpcServer, http: HttpServer, calls: Calls, o
   serveQuotas(table);
   serveWebhooks(table, webhooks);
   serveKeys(table);
+  serveLocks(table);
   serveDirectories(table);
   serveAudit(table, calls.audit);
   serveUsers(table, calls.anonymous, options);

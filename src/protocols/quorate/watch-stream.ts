@@ -13,7 +13,12 @@ import type { Watcher, WatchSink } from '../../replica/watch/types.js';
 import { headerOf } from '../../server/call/header.js';
 import type { Running } from '../../server/call/message-stream.js';
 import type { StreamingCall } from '../../server/call/streaming-call.js';
-import { type IdleListener, progressClock } from '../../server/grpc/watch-progress.js';
+import {
+  type IdleListener,
+  leaderContactAgeOf,
+  progressClock,
+  progressIntervalOf,
+} from '../../server/grpc/watch-progress.js';
 import { Backlog, updatesOf } from './watch-backlog.js';
 import type { StateReader, WatchView } from './watch-view.js';
 
@@ -66,7 +71,7 @@ export class WatchStream<Item, Content> implements Running, WatchSink, IdleListe
     private readonly allowsStale = false,
   ) {
     call.countAsWatch();
-    this.progressMs = Math.max(limits.watchProgressMs, Math.min(progressMs, limits.watchMaxProgressMs));
+    this.progressMs = progressIntervalOf(progressMs);
     this.confirmsResume = progressMs > 0;
     call.retain(view.ranges.length * rangeBytes);
     call.onDrain(() => this.catching(() => this.onDrain()));
@@ -147,7 +152,7 @@ export class WatchStream<Item, Content> implements Running, WatchSink, IdleListe
   }
 
   get leaderContactAgeMs(): number {
-    return Math.max(this.call.freshness.staleMs, Math.round(this.call.replica.status().leaderContactAgeMs));
+    return leaderContactAgeOf(this.call);
   }
 
   onIdle(leaderContactAgeMs: number): void {

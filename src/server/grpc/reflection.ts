@@ -29,6 +29,7 @@ export const publicFiles = [
   'quorate/v1/quota.proto',
   'quorate/v1/webhook.proto',
   'quorate/v1/key.proto',
+  'quorate/v1/lock.proto',
   'quorate/v1/directory.proto',
   'quorate/v1/auth.proto',
   'quorate/v1/issuer.proto',

@@ -1,5 +1,6 @@
 /** Schedules the progress messages of watches, so that those of one connection share a socket write. */
 import { limits } from '../../base/limits.js';
+import type { Access } from '../call/access.js';
 
 /** A stream that is notified when it has sent nothing for a while, or its member is old. */
 export interface IdleListener {
@@ -9,6 +10,15 @@ export interface IdleListener {
   readonly progressMs: number;
   readonly leaderContactAgeMs: number;
   onIdle(leaderContactAgeMs: number): void;
+}
+
+/** Clamps the progress interval that a client asked for. */
+export function progressIntervalOf(requestedMs: number): number {
+  return Math.max(limits.watchProgressMs, Math.min(requestedMs, limits.watchMaxProgressMs));
+}
+
+export function leaderContactAgeOf({ freshness, replica }: Pick<Access, 'freshness' | 'replica'>): number {
+  return Math.max(freshness.staleMs, Math.round(replica.status().leaderContactAgeMs));
 }
 
 interface ConnectionStreams {

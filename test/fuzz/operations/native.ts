@@ -113,6 +113,13 @@ export const addRole = changeAuth({ addRole: role });
 export const addUser = changeAuth({ addUser: { user: 'user-$n', roles: ['role-$n'] } }, addRole);
 const token = { user: 'user-$n', name: 'ci' };
 export const putKey = rpc('KeyService/Put', { key: 'raw/$n', value: 'v', requestId: 'put-$n' });
+const lock = { name: 'locks/$n' };
+const acquire = rpc(
+  'LockService/Acquire',
+  { ...lock, ttlMs: 60_000, requestId: 'lock-$n' },
+  { yields: { lockLease: /"lease":"(\w+?)"/ } },
+);
+const ofLock = { needs: [acquire] };
 export const addToken = changeAuth(
   { addToken: { ...token, sha256: '$hash', grants: ['key read app/*'], ttlMs: 3_600_000 } },
   addUser,
@@ -322,6 +329,10 @@ export const nativeOperations: readonly Operation[] = [
   rpc('KeyService/Watch', { prefix: 'raw/', afterRevision: 1, progressMs: 2_000 }),
   rpc('KeyService/Delete', { key: 'raw/$n' }, { needs: [putKey] }),
   rpc('KeyService/Delete', { prefix: 'raw/', dryRun: true }),
+  acquire,
+  rpc('LockService/Watch', { ...lock, lease: '$lockLease', progressMs: 2_000 }, ofLock),
+  rpc('RegistryService/KeepAlive', { lease: '$lockLease', lock: lock.name }, ofLock),
+  rpc('LockService/Release', { ...lock, lease: '$lockLease' }, ofLock),
   rpc('SecretService/RotateDataKey', { namespace }, { needs: [putSecret] }),
   useMasterKey,
   rpc('BulkService/Write', {

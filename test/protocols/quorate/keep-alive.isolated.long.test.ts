@@ -158,7 +158,7 @@ describe('batches', () => {
   }
 
   const batches = () => replica.submitted.map((command) => (command as LeaseKeepAliveCommand).ids.length);
-  const request = (i: number): KeepAliveRequest => ({ lease: (i + 1).toString(16), instance: null });
+  const request = (i: number): KeepAliveRequest => ({ lease: (i + 1).toString(16), instance: null, lock: '' });
 
   test('combine the requests of all streams from one event loop turn', async () => {
     const streams = [open(), open(), open()];
@@ -189,7 +189,7 @@ describe('batches', () => {
     /** Returns how long a keep-alive waits, if its stream has paused and another stream's batch has just been sent. */
     async function waitOf(ttlMs: number, pauseMs: number): Promise<number> {
       const { result } = replica.apply({ kind: 'register', ...name, json, lease: NO_LEASE, ttlMs });
-      const renewal = { lease: result.kind === 'register' ? result.lease : '', instance: null };
+      const renewal = { lease: result.kind === 'register' ? result.lease : '', instance: null, lock: '' };
       const { conversation } = open();
       conversation.onMessage(renewal);
       await turns();

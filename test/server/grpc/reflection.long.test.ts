@@ -81,6 +81,7 @@ describe.each(['v1', 'v1alpha'])('reflection %s', (version) => {
       'quorate.v1.DirectoryService',
       'quorate.v1.IssuerService',
       'quorate.v1.KeyService',
+      'quorate.v1.LockService',
       'quorate.v1.ProposalService',
       'quorate.v1.ProtectionService',
       'quorate.v1.QuotaService',

@@ -11,6 +11,7 @@ import {
   directoryService,
   issuerService,
   keyService,
+  lockService,
   proposalService,
   protectionService,
   quotaService,
@@ -223,6 +224,10 @@ export const nativeRows: readonly Row[] = [
   grpc(keyService.delete, ['key write none'], { key: Buffer.from('none') }, { fails: /not found/ }),
   grpc(keyService.delete, ['key write app/*'], { prefix: Buffer.from('app/') }, { variant: 'prefix' }),
   grpc(keyService.watch, ['key read app/*'], { prefix: Buffer.from('app/') }, { streams: true }),
+  grpc(lockService.acquire, ['key readwrite cron/*'], { name: 'cron' }),
+  // The key of the election's leader.
+  grpc(lockService.watch, ['key readwrite e/*'], { name: 'e', lease: '8' }, { streams: true }),
+  grpc(lockService.release, ['key readwrite cron/*'], { name: 'cron', lease: '9' }),
   grpc(auditService.list, ['audit'], {}),
   grpc(auditService.verify, ['audit'], {}),
   grpc(authService.whoCan, ['audit'], { grant: 'admin' }),

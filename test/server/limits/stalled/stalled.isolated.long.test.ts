@@ -18,6 +18,7 @@ const exceptions: Readonly<Record<string, string>> = {
   '/grpc.health.v1.Health/Watch': 'It sends 7 bytes when the serving status changes, which count as response buffers.',
   '/quorate.internal.Peer/Exchange': 'replica/transport/grpc.isolated.long.test.ts covers its send queue.',
   '/quorate.internal.Peer/InstallSnapshot': 'replica/snapshots/stalls.medium.test.ts covers both ends.',
+  '/quorate.v1.LockService/Watch': 'It sends three short states, and heartbeats only while its queue has room.',
   'src/member/reset-listener.ts': 'It sends one short message on a local socket, which has an idle timeout.',
   'src/net/grpc/session.ts': 'It only closes the socket.',
   'src/net/tls/connection-rejector.ts': 'It sends one short error.',
