@@ -156,6 +156,7 @@ export type { SearchOptions } from './config/search.js';
 export type { MasterKeyStatus, SecretsClient, SecretsStatus } from './config/secrets.js';
 export type { UndoChangeOptions, Undone, UndoOptions, UndoSelection } from './config/undo.js';
 export type { TlsOptions } from './connection/tls.js';
+export type { Lock, LockOptions } from './locks/lock.js';
 export type { CallOptions, ConnectOptions, ConsumerOptions, Input, ReadOptions } from './options.js';
 export { QuorateClient } from './quorate-client.js';
 export type { Drained, DrainOptions } from './registry/drain.js';

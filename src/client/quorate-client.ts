@@ -13,6 +13,8 @@ import { ConfigClient } from './config/config.js';
 import { type CloseOptions, exitOf } from './config/exit.js';
 import { SecretsClient } from './config/secrets.js';
 import type { Connection } from './connection/connection.js';
+import type { Lock, LockOptions } from './locks/lock.js';
+import { Locks } from './locks/locks.js';
 import { RegistryClient } from './registry/registry.js';
 import type { Service, ServiceOptions } from './service/service.js';
 import { waitFor } from './waiters.js';
@@ -39,6 +41,7 @@ export class QuorateClient {
   readonly audit: AuditClient;
   /** The timeline of changes. */
   readonly changes: ChangesClient;
+  private readonly locks: Locks;
   private hasService = false;
   private closing: Promise<void> | undefined;
 
@@ -60,6 +63,7 @@ export class QuorateClient {
     this.audit = new AuditClient(connection);
     this.auth = new AuthClient(connection);
     this.issuers = new IssuersClient(connection);
+    this.locks = new Locks(connection);
   }
 
   /**
@@ -88,8 +92,19 @@ export class QuorateClient {
   }
 
   /**
-   * Deregisters this client's instances, waiting at most two seconds. Then closes all requests, watches, timers and
-   * connections and finishes writing the cache files, so that the process can exit. Never rejects.
+   * Waits for a lock, in order of arrival. An election is the same call. Requires the permission `key readwrite NAME/*`.
+   * @throws QuorateError LOCK_LOST if the waiter's lease expires, DEADLINE_EXCEEDED, CANCELLED
+   * @example
+   * await using lock = await quorate.lock('prod/cron');
+   * console.log(lock.token, lock.signal.aborted);
+   */
+  lock(name: string, options?: LockOptions): Promise<Lock> {
+    return this.locks.acquire(name, options);
+  }
+
+  /**
+   * Deregisters this client's instances and releases its locks, waiting at most two seconds. Then closes all requests,
+   * watches, timers and connections and finishes writing the cache files, so that the process can exit. Never rejects.
    */
   close(options?: CloseOptions): Promise<void> {
     this.connection.consumer.exit ??= exitOf(options?.cause);
@@ -103,9 +118,10 @@ export class QuorateClient {
   }
 
   private async shutDown(signal: AbortSignal | undefined): Promise<void> {
-    // Await only if necessary, so that close() completes synchronously when there are no registrations or views.
-    const registrations = this.registry.closeRegistrations({ timeoutMs: this.connection.tuning.closeMs, signal });
-    if (registrations !== undefined) await registrations;
+    // Await only if necessary, so that close() completes synchronously when there are no registrations, locks or views.
+    const options = { timeoutMs: this.connection.tuning.closeMs, signal };
+    const leaving = [this.registry.closeRegistrations(options), this.locks.close(options)];
+    if (leaving.some((each) => each !== undefined)) await Promise.all(leaving);
     const finalRequests = this.connection.close();
     if (finalRequests !== undefined) await finalRequests;
   }

@@ -20,6 +20,13 @@ const connected = `import { connect } from 'quorate';
 
 /** Setup and cleanup code that a page's examples leave out. */
 const around: Readonly<Record<string, readonly [string, string]>> = {
+  'docs/guides/locks.md': [
+    `${connected}
+    const runJob = async (_job: { token: number; signal: AbortSignal }) => {};
+    const stopping = new AbortController();
+    const lead = async (_token: number, _signal: AbortSignal) => stopping.abort();`,
+    'await quorate.close();',
+  ],
   'docs/guides/review.md': [connected, 'await quorate.close();'],
   'docs/reference/client-behavior.md': [`import { z } from 'zod'; ${connected}`, 'await quorate.close();'],
   'docs/guides/load-balancing.md': [
@@ -44,6 +51,7 @@ describe('examples', () => {
     'docs/reference/client-behavior.md',
     'docs/guides/service-discovery.md',
     'docs/guides/review.md',
+    'docs/guides/locks.md',
     'docs/guides/load-balancing.md',
   ].map((file) => new Page(file));
   const tours = [

@@ -3,13 +3,37 @@
 import { setLongTimeout, type Timer } from '../../base/async/timers.js';
 import type { QuorateError, Reason } from '../../base/errors.js';
 import type { SentMetadata } from '../../net/grpc/call-headers.js';
-import { type KeepAliveRequestIn, type KeepAliveResponse, registryService } from '../../wire/proto/gen/quorate.js';
+import {
+  type KeepAliveRequestIn,
+  type KeepAliveResponse,
+  type ResponseHeader,
+  registryService,
+} from '../../wire/proto/gen/quorate.js';
 import type { Closable, Connection } from '../connection/connection.js';
 import { type Expectation, ResilientStream, type Retry, type StreamOwner } from '../connection/resilient-stream.js';
 import type { Subchannel } from '../connection/subchannel.js';
 import type { DuplexStream } from '../connection/transport.js';
 import { type Failure, isDenied } from '../errors.js';
 import type { InstanceRef } from './instance.js';
+
+/** What a lease is for, and who hears of its fate. Without `instance` or `lock`, only the lease is checked. */
+export interface LeaseOwner {
+  /** The instance that the lease must keep registered. */
+  readonly instance?: InstanceRef | undefined;
+  /** The name of the lock that the lease holds or waits for. */
+  readonly lock?: string;
+  /** When the request for the lease was sent, by performance.now(), if the first renewal must count from then. */
+  readonly renewedAt?: number;
+  /** Called for each acknowledged keep-alive, with the time at which it was sent. */
+  onRenewed?(sentAt: number, header: ResponseHeader | null): void;
+  /** Called once if the lease no longer keeps its instance or lock. Renewal then stops. */
+  onEnded?(how: Ended, sharedEndpoint?: string): void;
+  /**
+   * Called once for each cause if no renewal has succeeded for a whole TTL. Renewal continues, and the next success
+   * calls it without an error.
+   */
+  onOverdue?(error: QuorateError | undefined): void;
+}
 
 interface KeptLease {
   ttlMs: number;
@@ -24,8 +48,7 @@ interface KeptLease {
   /** The errors that have been reported since that time. */
   readonly reported: Set<Reason>;
   readonly instance: InstanceRef | undefined;
-  readonly onOverdue: (error: QuorateError | undefined) => void;
-  readonly onEnded: (how: Ended, sharedEndpoint?: string) => void;
+  readonly owner: LeaseOwner;
 }
 
 /** Why a lease is no longer renewed: it expired, or a newer registration replaced the instance. */
@@ -44,27 +67,16 @@ export class KeepAlives implements Closable, StreamOwner<KeepAliveResponse, Stre
     this.resilient = new ResilientStream(connection, this);
   }
 
-  /**
-   * @param ref The instance that the lease must keep registered. Without it, only the lease is checked.
-   * @param onEnded Called once if the lease no longer keeps the instance registered. Renewal then stops.
-   * @param onOverdue Called once for each cause if no renewal has succeeded for a whole TTL. Renewal continues, and the
-   * next success calls it without an error.
-   */
-  keep(
-    lease: string,
-    ttlMs: number,
-    ref: InstanceRef | undefined,
-    onEnded: (how: Ended, sharedEndpoint?: string) => void,
-    onOverdue: (error: QuorateError | undefined) => void,
-  ): void {
+  keep(lease: string, ttlMs: number, owner: LeaseOwner): void {
     if (!this.connection.adopt(this)) return;
     this.connection.selector.followers.add(this.resilient);
+    const { instance: ref } = owner;
     const instance = ref && { namespace: ref.namespace, service: ref.service, id: ref.id };
     const now = performance.now();
     // The grant may have been queued behind a large response for much of the TTL.
     const mayBeOld = this.connection.selector.current.isCongested;
-    const times = { dueAt: mayBeOld ? now : now + ttlMs / 3, sentAt: 0, expiresAt: now + ttlMs };
-    this.leases.set(lease, { ttlMs, ...times, reported: new Set(), instance, onEnded, onOverdue });
+    const times = { dueAt: mayBeOld ? now : (owner.renewedAt ?? now) + ttlMs / 3, sentAt: 0, expiresAt: now + ttlMs };
+    this.leases.set(lease, { ttlMs, ...times, reported: new Set(), instance, owner });
     this.schedule();
   }
 
@@ -95,7 +107,7 @@ export class KeepAlives implements Closable, StreamOwner<KeepAliveResponse, Stre
     for (const [id, lease] of this.leases) {
       if (!isDue(lease, now)) continue;
       lease.sentAt = now;
-      stream.write({ lease: id, instance: lease.instance });
+      stream.write({ lease: id, instance: lease.instance, lock: lease.owner.lock });
     }
     this.resilient.expect();
     this.schedule();
@@ -131,17 +143,19 @@ export class KeepAlives implements Closable, StreamOwner<KeepAliveResponse, Stre
     const lease = this.leases.get(response.lease);
     if (!lease) return;
     if (response.ttlMs > 0 && !response.replaced) {
+      const { sentAt } = lease;
       lease.ttlMs = response.ttlMs;
-      lease.dueAt = (lease.sentAt || performance.now()) + lease.ttlMs / 3;
+      lease.dueAt = (sentAt || performance.now()) + lease.ttlMs / 3;
       lease.sentAt = 0;
       lease.expiresAt = performance.now() + lease.ttlMs;
       if (lease.reported.size > 0) {
         lease.reported.clear();
-        lease.onOverdue(undefined);
+        lease.owner.onOverdue?.(undefined);
       }
+      if (sentAt > 0) lease.owner.onRenewed?.(sentAt, response.header);
     } else {
       this.forget(response.lease);
-      lease.onEnded(response.replaced ? 'replaced' : 'lost', response.sharedEndpoint);
+      lease.owner.onEnded?.(response.replaced ? 'replaced' : 'lost', response.sharedEndpoint);
     }
     this.schedule();
   }
@@ -153,7 +167,7 @@ export class KeepAlives implements Closable, StreamOwner<KeepAliveResponse, Stre
     for (const lease of leases) {
       if (lease.expiresAt > performance.now() || lease.reported.has(error.reason)) continue;
       lease.reported.add(error.reason);
-      lease.onOverdue(error);
+      lease.owner.onOverdue?.(error);
     }
     // A lease cannot wait for one member's quota or proxy.
     if (!isDenied(failure))
@@ -161,7 +175,7 @@ export class KeepAlives implements Closable, StreamOwner<KeepAliveResponse, Stre
     if (suggested !== 'rejected') return suggested;
     this.connection.log.error({ error: error.message }, 'access denied for lease keep-alives');
     this.close();
-    for (const lease of leases) lease.onEnded('lost');
+    for (const lease of leases) lease.owner.onEnded?.('lost');
     return suggested;
   }
 

@@ -354,7 +354,7 @@ export class Registration {
       if (how === 'replaced' && !canJoin) this.onReplaced();
       else this.onLost();
     };
-    this.keepAlives.keep(lease, ttlMs, this.data, onEnded, (error) => this.onOverdue(error));
+    this.keepAlives.keep(lease, ttlMs, { instance: this.data, onEnded, onOverdue: (error) => this.onOverdue(error) });
   }
 
   /** Keeps the lease, because only its renewal shows whether another process has replaced the instance meanwhile. */

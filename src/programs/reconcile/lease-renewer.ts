@@ -16,8 +16,7 @@ export class LeaseRenewer {
   renew(leases: readonly string[]): void {
     this.stop();
     // The mirror reports the end of a lease as the end of its instances.
-    const ignore = (): void => {};
-    for (const lease of leases) this.keepAlives.keep(lease, this.ttlMs, undefined, ignore, ignore);
+    for (const lease of leases) this.keepAlives.keep(lease, this.ttlMs, {});
     if (leases.length > 0) this.keepAlives.renewNow();
   }
 

@@ -203,8 +203,14 @@ export const waits: Readonly<Record<string, Wait>> = {
   },
   'Service.stop': closes(async (q, o) => (await service(q)).stop(() => new Promise(() => {}), o)),
   'Registration.close': closes(async (q, o) => (await registration(q)).close(o)),
+  'QuorateClient.lock': warns((q, o) => q.lock('p/cron', o)),
+  'QuorateClient.lock with a timeout': fails((q, o) => q.lock('p/cron', { ...o, timeoutMs: 5_000 })),
+  'QuorateClient.lock if it is free': fails((q, o) => q.lock('p/cron', { ...o, timeoutMs: 0 })),
   'QuorateClient.close': closes((q, o) => registration(q).then(() => q.close(o))),
 };
+
+/** The methods that cannot be called without a cluster. test/client/locks covers their waits. */
+export const needCluster = ['Lock.release'];
 
 /** The methods that return at once. A watch's `next` is covered by the methods that create one, and `serve` by `start`. */
 export const immediate = [

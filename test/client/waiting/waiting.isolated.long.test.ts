@@ -14,7 +14,7 @@ import { freePort } from '../../support/ports.js';
 import { freezeTime, untilWithin } from '../../support/virtual-time.js';
 import { FakeCluster } from '../fake-server.js';
 import { captureWarnings } from '../warnings.js';
-import { immediate, waits } from './methods.js';
+import { immediate, needCluster, waits } from './methods.js';
 
 const clusters = {
   'no cluster': async () => `127.0.0.1:${await freePort()}`,
@@ -79,7 +79,7 @@ test('the table has every public method', () => {
     [...code.matchAll(/^ {4}(\w+)[(<]/gm)].map(([, method]) => `${name}.${method}`),
   );
   const expected = methods.filter((name) => !/^ConfigDocument\.|\.constructor$/.test(name));
-  const listed = [...Object.keys(waits).filter((name) => !name.includes(' ')), ...immediate];
+  const listed = [...Object.keys(waits).filter((name) => !name.includes(' ')), ...immediate, ...needCluster];
   expect(listed.sort()).toEqual([...new Set(expected)].sort());
 });
 
