@@ -28,10 +28,10 @@ it('adds a command, flag, setting or route only by decision', () => {
     routes: routeNames.length,
   };
   expect(counts, 'if the addition is needed, update the count in test/surface.test.ts').toEqual({
-    topLevelCommands: 46,
-    commands: 169,
+    topLevelCommands: 47,
+    commands: 170,
     globalFlags: 12,
-    flags: 763,
+    flags: 766,
     settings: 96,
     routes: 125,
   });

@@ -14,6 +14,7 @@ export const rootSummaries: Readonly<Record<string, Readonly<Record<string, stri
     changes: 'list what changed, and who changed it',
     undo: 'undo one of those changes',
     run: 'run any program as a service instance',
+    lock: 'run a program while holding a lock',
     status: 'show the status of every member, and any alarms',
     ui: 'open the web console in a browser',
     kv: 'read and edit raw etcd, Consul and ZooKeeper keys',

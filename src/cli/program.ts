@@ -26,6 +26,7 @@ const commands: Subcommands = {
   service: async () => (await import('./commands/service/index.js')).serviceCommands,
   changes: async () => (await import('./commands/changes/index.js')).changesCommand,
   run: async () => (await import('./commands/run.js')).runCommand,
+  lock: async () => (await import('./commands/lock.js')).lockCommand,
   xds: async () => (await import('./commands/xds/index.js')).xdsCommands,
   cluster: async () => (await import('./commands/cluster/index.js')).clusterCommands,
   auth: async () => (await import('./commands/auth/index.js')).authCommands,
