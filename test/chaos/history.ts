@@ -163,6 +163,17 @@ export interface Kept {
   readonly state: string;
 }
 
+/** The time from a call of `lock()` resolving until its signal aborts. */
+export interface FencedHold {
+  readonly lock: string;
+  readonly holder: string;
+  readonly token: number;
+  readonly begin: number;
+  readonly end: number;
+  /** False if the holder released the lock. */
+  readonly isLost: boolean;
+}
+
 export interface Fault {
   readonly kind: string;
   readonly victim: string;
@@ -209,6 +220,7 @@ export interface History {
   readonly etcdFinals: RawFinal[];
   readonly registerCalls: RegisterCall[];
   readonly lockHolds: LockHold[];
+  readonly fencedHolds: FencedHold[];
 }
 export type ListName = keyof History;
 
@@ -230,6 +242,7 @@ export function emptyHistory(): History {
     etcdFinals: [],
     registerCalls: [],
     lockHolds: [],
+    fencedHolds: [],
   };
 }
 

@@ -68,6 +68,16 @@ export const bugs: readonly PlantedBug[] = [
       },
     ],
   },
+  {
+    name: 'holder-outlives-its-lease',
+    plants: 'A holder that cannot renew its lease stops only after twice the TTL.',
+    seed: 46,
+    expect: /^locks: .* while \S+ held it/,
+    why: 'As in Chubby, a client must give up its locks before the servers can expire its lease.',
+    edits: [
+      { file: 'src/client/locks/acquisition.ts', find: 'const stopShare = 0.1;', replace: 'const stopShare = -1;' },
+    ],
+  },
   { ...ofSimulator('request-id-ignored'), seed: 23, expect: /^(writes|watches): / },
   { ...ofSimulator('read-without-quorum-round'), seed: 85, expect: /^(reads|etcd): / },
 ];

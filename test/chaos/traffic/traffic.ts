@@ -7,6 +7,7 @@ import type { World } from '../world.js';
 import { Caller, type TrafficOptions } from './caller.js';
 import { DocumentCalls, Keys, namespace, versionOf } from './documents.js';
 import { EtcdTraffic } from './etcd.js';
+import { LockHolders } from './locks.js';
 import { ProtocolTraffic } from './protocols/traffic.js';
 import { changeStatus, InstanceWatcher, keepRegistrations, listInstances, registerBriefly } from './registrations.js';
 import { consume, fleet, flock, prepareFleet, prepareFlock } from './services.js';
@@ -31,6 +32,7 @@ export class Traffic {
   private keeper: QuorateClient | undefined;
   private readonly owners: QuorateClient[] = [];
   private readonly endWatches = new AbortController();
+  private readonly locks = new LockHolders();
   private readonly etcd: EtcdTraffic;
   private readonly protocols: ProtocolTraffic;
 
@@ -104,6 +106,7 @@ export class Traffic {
     this.watch(name, [moving], 0, stay.signal);
     const ends = AbortSignal.any([this.endWatches.signal, stay.signal]);
     this.watching.push(new InstanceWatcher(name, moving, options).run(ends));
+    this.running.push(this.locks.run(name, pinned, moving, options));
     for (const service of [fleet, flock]) this.watching.push(consume(name, moving, service, options));
   }
 

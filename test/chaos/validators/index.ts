@@ -4,6 +4,7 @@ import { keptTtlMs } from '../traffic/registrations.js';
 import { validateEtcd } from './etcd.js';
 import type { Finding } from './finding.js';
 import { validateLeases } from './leases.js';
+import { validateLocks } from './locks.js';
 import { validateMembers } from './members.js';
 import { validateProtocol } from './protocols.js';
 import { validateReads } from './reads.js';
@@ -18,6 +19,7 @@ export const validators: Readonly<Record<string, (history: History) => Finding>>
   watches: validateWatches,
   registry: validateRegistry,
   leases: (history) => validateLeases(history, keptTtlMs),
+  locks: validateLocks,
   services: validateServices,
   members: validateMembers,
   etcd: validateEtcd,

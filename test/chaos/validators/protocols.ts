@@ -6,8 +6,9 @@ import type { History } from '../history.js';
 import { checkHistory } from '../linearizability/checker.js';
 import type { Operation } from '../linearizability/model.js';
 import { type RegisterInput, register } from '../linearizability/register.js';
-import type { LockHold, Protocol, RegisterCall } from '../protocol-history.js';
+import type { Protocol, RegisterCall } from '../protocol-history.js';
 import type { Finding } from './finding.js';
+import { checkExclusion } from './locks.js';
 
 export function validateProtocol({ registerCalls, lockHolds, faults }: History, protocol: Protocol): Finding {
   // A member that is cut off serves its last instances, and Eureka has no way to ask for a consistent read.
@@ -55,15 +56,4 @@ function operationsOf(call: RegisterCall, all: readonly RegisterCall[]): Operati
   if (value === '') return until(begin, { kind: 'pending deletion', value });
   const reads = all.filter((other) => other.kind === 'read' && other.value === value);
   return reads.length === 0 ? [] : until(Math.min(...reads.map(({ end }) => end)));
-}
-
-function checkExclusion(holds: readonly LockHold[]): string[] {
-  const violations: string[] = [];
-  let longest: LockHold | undefined;
-  for (const hold of [...holds].sort((a, b) => a.begin - b.begin)) {
-    if (longest && hold.begin < longest.end)
-      violations.push(`${hold.holder} got the lock at ${Math.round(hold.begin)} ms while ${longest.holder} held it`);
-    if (!longest || hold.end > longest.end) longest = hold;
-  }
-  return violations;
 }

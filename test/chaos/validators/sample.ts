@@ -188,6 +188,11 @@ export function sampleHistory(): History {
     ],
     cuts: [{ begin: 300, end: 5_000, held: true }],
     kept: [{ id: 'kept-0', at: 0, state: 'registered' }],
+    fencedHolds: [
+      { lock: 'a', holder: 'h1', token: 5, begin: 100, end: 200, isLost: true },
+      { lock: 'b', holder: 'h1', token: 3, begin: 150, end: 250, isLost: false },
+      { lock: 'a', holder: 'h2', token: 8, begin: 200, end: 300, isLost: false },
+    ],
     faults: [{ kind: 'kill', victim: 'n1', begin: 10_000, healed: 11_000, end: 12_000 }],
     memberChanges: [{ kind: 'added', member: 'n2', how: 'kill', begin: 200, end: 300 }],
     versions: [first, second, lost, deletion, twin],

@@ -389,6 +389,29 @@ const doctored: Readonly<Record<string, readonly Doctored[]>> = {
       /kept-0 was kept alive and lost its lease/,
     ],
   ],
+  locks: [
+    [
+      'two holders overlap',
+      ({ fencedHolds }) =>
+        change(
+          fencedHolds,
+          ({ token }) => token === 8,
+          (hold) => ({ ...hold, begin: 199 }),
+        ),
+      /^a: h2 got the lock at 199 ms while h1 held it/,
+    ],
+    [
+      'a token does not rise',
+      ({ fencedHolds }) =>
+        change(
+          fencedHolds,
+          ({ token }) => token === 8,
+          (hold) => ({ ...hold, token: 5 }),
+        ),
+      /^a: h2 got token 5 after h1 had 5/,
+    ],
+    ['nobody gets a lock', ({ fencedHolds }) => fencedHolds.splice(0), /no lock was acquired/],
+  ],
   services: [
     [
       'a consumer has not seen a drain that was reported complete',
