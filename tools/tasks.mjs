@@ -342,6 +342,7 @@ const tasks = {
       "CPU time and throughput beside etcd, with etcd's Go client (3 min; needs Go)",
       ts('bench/go-client/main.ts'),
     ],
+    lock: ["A lock's handovers per second among ten contenders, beside etcd's lock (2 min)", ts('bench/lock/main.ts')],
     profile: ["A member's CPU profile under a load, as text and flame graph (1 min)", ts('bench/profile/main.ts')],
     rolling: ['A rolling upgrade, downgrade and restart under load (1 min)', ts('bench/rolling/main.ts')],
     links: [
