@@ -1,12 +1,21 @@
 import { jsonList, jsonObject } from '../../../base/json/json-pieces.js';
 import { omitWithheld } from '../../../base/registry/withheld.js';
+import { cachedPer } from '../../../server/registry/derived-cache.js';
 import { ignoreSplitParameter } from '../../../wire/agent.js';
 import type { ConsulRequest, Json } from '../http/request.js';
 import { filterIn } from '../queries/filter.js';
 import type { Endpoints } from '../router.js';
 import { serveNode } from './node-reading.js';
 import { type Located, serveNodes, serveServices } from './reading.js';
-import { byNodeAndId, catalogServiceJson, checksFor, type NodeView, nodeJson, serviceJson } from './views.js';
+import {
+  byNodeAndId,
+  catalogServiceJson,
+  checksFor,
+  type NodeView,
+  nodeJson,
+  type ServiceView,
+  serviceJson,
+} from './views.js';
 
 export const catalogEndpoints: Endpoints = {
   'catalog/services': { GET: onServices },
@@ -23,19 +32,33 @@ function onServices(request: ConsulRequest): void {
   const filter = filterIn(request);
   const isWanted = nodeFilterIn(request);
   serveServices(request, undefined, function* (located) {
-    const tags = new Map<string, Set<string>>();
+    // A service with one instance needs no set of its tags.
+    const byName = new Map<string, ServiceView | Set<string>>();
     for (const { node, service } of located) {
       // Lets the loop be sliced.
       yield '';
       if (!isWanted(node) || !filter(() => catalogServiceJson(node, service, datacenter))) continue;
-      const known = tags.get(service.agent.name) ?? new Set();
-      for (const tag of service.agent.tags ?? []) known.add(tag);
-      tags.set(service.agent.name, known);
+      const { name, tags = [] } = service.agent;
+      const known = byName.get(name);
+      if (known instanceof Set) for (const tag of tags) known.add(tag);
+      else byName.set(name, known ? new Set([...(known.agent.tags ?? []), ...tags]) : service);
     }
-    const names = [...tags].sort(([a], [b]) => (a < b ? -1 : 1));
-    yield* jsonList(names, ([name, each]) => `${JSON.stringify(name)}:${JSON.stringify([...each].sort())}`, '{}');
+    const toJson = (name: string): string | undefined => {
+      const known = byName.get(name);
+      return known instanceof Set ? tagsEntry(name, known) : known && soleTagsEntry(known);
+    };
+    yield* jsonList([...byName.keys()].sort(), toJson, '{}');
   });
 }
+
+function tagsEntry(name: string, tags: ReadonlySet<string>): string {
+  return `${JSON.stringify(name)}:${JSON.stringify([...tags].sort())}`;
+}
+
+const soleTagsEntry = cachedPer(
+  ({ agent }: ServiceView) => tagsEntry(agent.name, new Set(agent.tags)),
+  ({ length }) => 2 * length,
+);
 
 function onService(request: ConsulRequest): void {
   const { datacenter } = request.settings;

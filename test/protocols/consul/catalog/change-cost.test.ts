@@ -118,6 +118,17 @@ it('registered hosts share one list of all nodes, and an unregistered host sees 
   expect(await nodesSeenBy('c')).toEqual([...listed, 'c'].sort());
 });
 
+it('the list of services has the current tags of all instances, each once', async () => {
+  const tagsAfter = async (node: string, Tags: readonly string[]) => {
+    await register(node, 'web', { Service: { Service: 'web', Tags } });
+    return (await consul.get('catalog/services')).json.web;
+  };
+  expect(await tagsAfter('a', ['y', 'x', 'y'])).toEqual(['x', 'y']);
+  expect(await tagsAfter('a', ['y'])).toEqual(['y']);
+  expect(await tagsAfter('b', ['x', 'y'])).toEqual(['x', 'y']);
+  expect(await tagsAfter('c', ['w'])).toEqual(['w', 'x', 'y']);
+});
+
 it('a list of keys reads the records of locks and flags only for the keys that have them', async () => {
   for (let n = 0; n < 10; n++) await consul.put(`kv/app/${n}`, 'x');
   const [kept, ended] = [await consul.session(), await consul.session()];
