@@ -13,6 +13,8 @@ export interface Event {
   meanwhile?(shop: Shop, canary: string): unknown;
 }
 
+export type Events = Readonly<Record<string, Event>>;
+
 const stepMs = 40_000;
 /** Long enough for two reports. */
 export const baselineMs = 22_000;
@@ -29,7 +31,7 @@ const cronJob = (statusIfNew: number) => (shop: Shop) => {
   return shop.schedule('job', 20_000);
 };
 
-export const events: Readonly<Record<string, Event>> = {
+export const events: Events = {
   'some hang': { isBad: true, before: effect(() => Math.random() < 0.3 && never) },
   'all hang': { isBad: true, before: effect(() => never) },
   'short timeouts': {
@@ -92,6 +94,14 @@ export const events: Readonly<Record<string, Event>> = {
       return Promise.all(['a', 'b'].map((name) => shop.schedule(name, 0)));
     },
   },
+};
+
+/** The servers pass the backend's 500 on as INTERNAL, and its 429 as RESOURCE_EXHAUSTED. */
+export const grpcEvents: Events = {
+  fails: { isBad: true, before: effect(() => ({ status: 500 })) },
+  refuses: { isBad: true, before: effect(() => ({ status: 429 })) },
+  hangs: { isBad: true, before: effect(() => never) },
+  works: {},
 };
 
 export async function release(shop: Shop, { isBad, tolerate, tries, before, meanwhile }: Event): Promise<Verdict> {

@@ -5,9 +5,15 @@ import { createServer, get } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { setTimeout as pause } from 'node:timers/promises';
 import { freePort } from '../../../../src/testing/index.js';
+import { GrpcCaller } from '../../../clients/grpc/calls.js';
 import type { Program } from '../../../compat/languages.js';
 import { collect, hasEnded, launch, stop } from '../../../compat/processes.js';
 import type { Cluster, Site } from '../../site.js';
+
+export interface ShopProgram extends Program {
+  /** It is one of the servers in test/clients/grpc, which have no paths. */
+  readonly isGrpc?: boolean;
+}
 
 export interface Query {
   /** A server's port, or a job's name. */
@@ -37,6 +43,7 @@ export class Shop {
   private readonly changedAtMs = new Map<string, number>();
   private readonly heldAtMs = new Map<string, number>();
   private readonly processes = new Map<string, ChildProcess>();
+  private readonly grpcCallers = new Map<string, GrpcCaller>();
   private isStopped = false;
   private readonly backend = createServer({ keepAliveTimeout: 0 }, ({ url = '' }, response) => {
     const [, from = '', value, path = ''] = url.split('/');
@@ -52,7 +59,7 @@ export class Shop {
   constructor(
     readonly site: Site<Cluster>,
     private readonly token: string,
-    private readonly program: Program,
+    private readonly program: ShopProgram,
     private readonly service: string,
     readonly namespace = 'default',
   ) {
@@ -66,9 +73,8 @@ export class Shop {
 
   async addServers(): Promise<void> {
     const { registry } = this.site.admin;
-    await registry.putService(this.namespace, this.service, {
-      checks: [{ kind: 'http', path: '/health', intervalMs: 2_000, fall: 2 }],
-    });
+    const check = this.program.isGrpc ? ({ kind: 'tcp' } as const) : ({ kind: 'http', path: '/health' } as const);
+    await registry.putService(this.namespace, this.service, { checks: [{ ...check, intervalMs: 2_000, fall: 2 }] });
     const ports = [await freePort(), await freePort(), await freePort()].map(String);
     const children = ports.map((port) => this.startServer(port));
     const logs = children.map(({ stderr }) => collect(stderr));
@@ -78,6 +84,7 @@ export class Shop {
       return instances.filter(({ health }) => health === 'PASSING').length === ports.length;
     });
     this.ports = ports;
+    if (this.program.isGrpc) for (const port of ports) this.grpcCallers.set(port, new GrpcCaller(Number(port)));
   }
 
   /** Keeps calling a server. */
@@ -90,7 +97,9 @@ export class Shop {
 
   send(port: string, path: string, leaveAfterMs = this.timeoutMs): void {
     const options = leaveAfterMs ? { signal: AbortSignal.timeout(leaveAfterMs) } : {};
-    get(`http://127.0.0.1:${port}${path}`, options, (response) => response.resume()).on('error', () => {});
+    const caller = this.grpcCallers.get(port);
+    if (caller) void caller.call('', options);
+    else get(`http://127.0.0.1:${port}${path}`, options, (response) => response.resume()).on('error', () => {});
   }
 
   /** Runs an action after each pause, until the shop stops. */
@@ -130,6 +139,7 @@ export class Shop {
   async stop(): Promise<void> {
     this.isStopped = true;
     await Promise.all([...this.processes.values()].map((child) => stop(child, 'SIGKILL')));
+    for (const caller of this.grpcCallers.values()) caller.close();
     this.backend.close().closeAllConnections();
   }
 
