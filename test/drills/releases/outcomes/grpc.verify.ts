@@ -16,7 +16,9 @@ it.for(libraryNames)('%s: a release is rolled back if it breaks gRPC calls, and 
     const [{ command, env }, typescript] = [await build(library), await build('TypeScript')];
     // Python's third server runs the handlers of the first with the interceptor of the second.
     const servers = libraries[library].grpcServers.slice(0, 2);
-    const rows = servers.map((name) => ({ name, command, env: { ...env, SERVER: name }, isGrpc: true }));
+    const reason = "Endless calls use up the program's threads, so the canary cannot recover on the stable value.";
+    const notApplicable = only(grpcEvents, (event) => library !== 'Python' || event !== grpcEvents.hangs, reason);
+    const rows = servers.map((name) => ({ name, command, env: { ...env, SERVER: name }, isGrpc: true, notApplicable }));
     const control = {
       name: 'control: no interceptor',
       isControl: true,
