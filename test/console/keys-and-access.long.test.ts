@@ -152,6 +152,23 @@ describeInBrowser('raw keys, roles and tokens in the console', (visit) => {
     await root.auth.login('dan', 'the first password');
   });
 
+  it.each([
+    ['/keys?view=new&prefix=unsent', 'Create key'],
+    ['/keys?view=edit&key=unsaved', 'Save'],
+  ])('keeps the value when %s is closed after a lost request', async (url, button) => {
+    await put('unsaved', 'old');
+    const page = await (await visit(cluster.endpoints)).open(url);
+    await logIn(page, 'boss');
+    await type(page, 'edited');
+    await loseWrite(page, '**/api/v1/key');
+    await press(page, button);
+    await sees(page, 'It is unknown whether');
+    await press(page, 'Close');
+    await page.waitForURL(({ searchParams }) => !searchParams.has('view'));
+    await page.goBack();
+    expect(await editorText(page.getByRole('textbox', { name: 'Value' }))).toBe('edited');
+  });
+
   it('keeps a dialog open during its write, and locked until the outcome is known', async () => {
     const page = await (await visit(cluster.endpoints)).open('/access?view=tokens');
     const [dialog, name] = [page.getByRole('dialog'), page.getByRole('textbox', { name: 'Name' })];

@@ -66,9 +66,10 @@ function Form({ of, newest, details }: { of: Bytes; newest: KeyBase; details: Ke
     setComparing(false);
     keep(changed);
   };
+  const leave = () => navigate(hrefWith({ view: undefined }));
   const close = () => {
     keep(undefined);
-    navigate(hrefWith({ view: undefined }));
+    leave();
   };
   const save = (content: Content) =>
     write.run(async (requestId) => {
@@ -125,7 +126,7 @@ function Form({ of, newest, details }: { of: Bytes; newest: KeyBase; details: Ke
           Redo changes
         </Button>
       )}
-      <LeaveButton of={write} onClick={close}>
+      <LeaveButton of={write} onClick={write.locked ? leave : close}>
         {write.locked ? 'Close' : begun ? 'Discard changes' : 'Cancel'}
       </LeaveButton>
       <WriteButton

@@ -41,7 +41,7 @@ export function NewKey() {
   };
   const actions = (problem: string | undefined) => (
     <>
-      <LeaveButton of={write} onClick={() => leave(listHref)}>
+      <LeaveButton of={write} onClick={() => (write.locked ? navigate(listHref) : leave(listHref))}>
         {write.locked ? 'Close' : 'Cancel'}
       </LeaveButton>
       <WriteButton
