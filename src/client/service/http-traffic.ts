@@ -6,7 +6,7 @@ import type { RequestCounter } from '../config/request-counter.js';
 import { OpenSet } from './open-set.js';
 
 /** Just over Node's default keep-alive timeout, after which callers expect an idle connection to be closed. */
-const idleMs = 6_500;
+export const idleMs = 6_500;
 
 export class HttpTraffic {
   readonly responses = new OpenSet<ServerResponse>();

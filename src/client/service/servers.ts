@@ -1,9 +1,12 @@
 /** Makes `node:http` and grpc-js servers listen and close in the same way. */
 import { once } from 'node:events';
 import type { Server as HttpServer } from 'node:http';
+import { Server as NetServer } from 'node:net';
 import { experimental, Server, ServerCredentials, type ServerInterceptor } from '@grpc/grpc-js';
+import { afterUnref } from '../../base/async/timers.js';
 import { type Address, formatAddress } from '../../base/settings/address.js';
 import type { CallOptions } from '../options.js';
+import { idleMs } from './http-traffic.js';
 
 /** The parts of a grpc-js `Server` that `serve` needs. */
 export type GrpcServer = Pick<Server, 'bindAsync' | 'tryShutdown' | 'forceShutdown'>;
@@ -32,7 +35,12 @@ export function isGrpcServer(server: unknown): server is GrpcServer {
 export async function listenHttp(server: HttpServer, { host, port }: Address): Promise<Listener> {
   await once(server.listen({ host, port }), 'listening');
   return {
-    close: () => new Promise((resolve) => server.close(() => resolve())),
+    close: () =>
+      new Promise((resolve) => {
+        // In Node.js 26, an HTTP server's own close() also drops a connection whose first request is on its way.
+        NetServer.prototype.close.call(server, () => resolve());
+        afterUnref(idleMs, () => server.closeIdleConnections());
+      }),
     destroy: () => server.close().closeAllConnections(),
   };
 }
