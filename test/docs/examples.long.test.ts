@@ -23,8 +23,10 @@ const around: Readonly<Record<string, readonly [string, string]>> = {
   'docs/guides/locks.md': [
     `${connected}
     const runJob = async (_job: { token: number; signal: AbortSignal }) => {};
-    const stopping = new AbortController();
-    const lead = async (_token: number, _signal: AbortSignal) => stopping.abort();`,
+    const lead = async (_token: number, signal: AbortSignal) => {
+      process.emit('SIGTERM');
+      if (!signal.aborted) throw new Error('SIGTERM did not end the term');
+    };`,
     'await quorate.close();',
   ],
   'docs/guides/review.md': [connected, 'await quorate.close();'],
