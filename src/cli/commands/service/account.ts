@@ -33,7 +33,7 @@ export function accountCommand(terminal: Terminal): Command {
       'after',
       `
 The account of prod/web may register and discover that service, and read the document prod/web.json and those
-below prod/web/. It has no password. To allow more later, use "quorate grant prod/web".
+below prod/web/. It has no password. To allow more later, use "quorate grant prod/web …".
 
 Examples:
   quorate service account prod/web --calls prod/db --out web.token
