@@ -111,6 +111,11 @@ export class ProbedChannel {
             else next(hasWaitedTooLong ? unsent(ended, ended.details) : this.noted(withUnsent(ended)));
           },
         }),
+      cancel: (next) => {
+        next();
+        // grpc-js still sends a call that is canceled in the tick in which it started, and would leave it open.
+        setImmediate(next);
+      },
     });
     this.calls.add(call);
     const { isPinned }: ChannelCallOptions = options;
