@@ -61,7 +61,9 @@ export class Acquisition {
     try {
       return await turn;
     } catch (error) {
-      void this.release({ timeoutMs: this.connection.tuning.closeMs });
+      // When the client closes, nobody may catch this error, and the crash must not leave the key in the queue.
+      if (this.releasing) await this.releasing;
+      else void this.release({ timeoutMs: this.connection.tuning.closeMs });
       throw error;
     } finally {
       timer?.cancel();

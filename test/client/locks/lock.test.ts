@@ -83,6 +83,15 @@ it('releases its locks and ends its waits when the client closes', async () => {
   await expect(quorate.lock(name)).rejects.toMatchObject({ reason: 'CANCELLED' });
 });
 
+it('leaves the queue before it fails a wait of a closing client', async () => {
+  await client().lock(name, { ttlMs });
+  const quorate = client();
+  const keysAtFailure = quorate.lock(name, { ttlMs }).catch(() => keys().length);
+  await queued(2);
+  await quorate.close();
+  expect(await keysAtFailure).toBe(1);
+});
+
 it.each(['revoke', 'deletion'])('tells a holder and a waiter of a %s without waiting for a keep-alive', async (how) => {
   const held = await client().lock(name, { ttlMs });
   const [holder] = keys();
