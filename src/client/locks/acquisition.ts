@@ -62,7 +62,7 @@ export class Acquisition {
       return await turn;
     } catch (error) {
       // When the client closes, nobody may catch this error, and the crash must not leave the key in the queue.
-      if (this.releasing) await this.releasing;
+      if (this.releasing !== undefined) await this.releasing;
       else void this.release({ timeoutMs: this.connection.tuning.closeMs });
       throw error;
     } finally {
