@@ -1,5 +1,5 @@
 /**
- * Runs the first help example of every command against a real cluster, replacing only addresses, ports and one path.
+ * Runs the first help example of every command against a real cluster, replacing only addresses, ports and paths.
  * test/docs parses the remaining examples.
  */
 
@@ -228,6 +228,7 @@ beforeAll(async () => {
     .set('https://ci.example.com/hooks/quorate', receiver.url())
     .set('5000', `${port}`)
     .set('--in-cluster', '--jwks-file=keys.json')
+    .set('./migrate', 'true')
     .set('new.yml', 'new/new.yml');
 });
 
