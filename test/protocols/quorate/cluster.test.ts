@@ -1,11 +1,12 @@
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
+import type { ServiceError } from '@grpc/grpc-js';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { Code, QuorateError } from '../../../src/base/errors.js';
 import type { MemberId } from '../../../src/base/ids.js';
 import { KNOWN_LEVEL } from '../../../src/base/levels.js';
 import { clusterService, configService } from '../../../src/wire/proto/gen/quorate.js';
-import { type Api, collect, startApi } from '../../server/api-client.js';
+import { type Api, collect, startApi, wireError } from '../../server/api-client.js';
 import { overrideLimit } from '../../support/override-limit.js';
 import { until } from '../../support/until.js';
 
@@ -201,11 +202,13 @@ describe('snapshot', () => {
     overrideLimit('backupStallMs', 100);
     api.replica.snapshotChunks = Array(200).fill(Buffer.alloc(256 * 1024));
     const stream = api.client.serverStream(snapshot, {});
+    // On a slow host, the error can arrive while the stream is still paused.
+    const failed = new Promise<ServiceError>((resolve) => stream.on('error', resolve));
     await once(stream, 'data');
     stream.pause();
     await until('the snapshot is closed', () => api.replica.openSnapshots === 0);
-    const { messages, error } = await collect(stream.resume());
-    expect(error).toMatchObject({ code: Code.ABORTED, reason: 'BACKUP_CANCELED' });
+    const { messages } = await collect(stream.resume());
+    expect(wireError(await failed)).toMatchObject({ code: Code.ABORTED, reason: 'BACKUP_CANCELED' });
     expect(messages.length).toBeLessThan(200);
   });
 
