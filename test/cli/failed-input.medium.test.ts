@@ -173,6 +173,7 @@ describe('an unset variable', () => {
     'config push conf prod/ --delete --force',
     'config push conf prod/apps/ --delete --force',
     'config purge prod/ --yes',
+    'config rollback prod/ --to 30m --yes',
   ])('is a usage error in "%s", which works without the slash', async (line) => {
     await setUp();
     await expectRejected(line, 2, 'ends in a slash');
@@ -181,14 +182,17 @@ describe('an unset variable', () => {
 
   it('gets advice for each slash', () => expectRejected('config copy qa/ prod/ --delete', 2, 'write qa and prod'));
 
-  it.each(['config copy qa/ prod/', 'config push conf prod/', 'config copy qa/ prod/ apps/web --delete'])(
-    'is not assumed in "%s"',
-    async (line) => {
-      await setUp();
-      expect(await quorate(line)).toMatchObject(ok);
-      expect(stored('apps/shop/a')).toBeDefined();
-    },
-  );
+  it.each([
+    'config copy qa/ prod/',
+    'config push conf prod/',
+    'config copy qa/ prod/ apps/web --delete',
+    'config rollback prod/apps/web/ --to 30m --yes',
+    'config rollback prod/ --to 30m --yes --dry-run',
+  ])('is not assumed in "%s"', async (line) => {
+    await setUp();
+    expect(await quorate(line)).toMatchObject(ok);
+    expect(stored('apps/shop/a')).toBeDefined();
+  });
 
   it.each([
     "config release prod/a 1 --service ''",

@@ -13,6 +13,7 @@ import type { Terminal } from '../../../terminal/terminal.js';
 import { optionalRead } from '../../optional-read.js';
 import { Risks } from '../../risks.js';
 import { addPreviewOptions, runUndo, splitsChange, type UndoFlags } from '../../undo-flow.js';
+import { rejectTrailingSlash } from '../../unset-variable.js';
 import { reportAdoption, waitOption } from './adoption-text.js';
 import { addChangeOptions, type ChangeOptions, changeOptions } from './change-options.js';
 import { stableVersion } from './former-version.js';
@@ -53,6 +54,8 @@ Examples:
       const isFolder = name.key === '' || /[/*]$/.test(name.key);
       if (isFolder && typeof to !== 'string')
         throw new CommandError('a prefix or a namespace is rolled back to a time, such as --to 30m', CommandExit.USAGE);
+      // Without --yes, someone sees the preview before anything changes.
+      if (name.key === '' && options.yes && !dryRun) rejectTrailingSlash(self.args, 'the rollback');
       if (typeof to === 'number' && diff && !dryRun)
         throw new CommandError('with a version, --diff needs --dry-run', CommandExit.USAGE);
       return withClient(self, terminal, (session) =>
