@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { keyOfText } from '../../../src/base/ids.js';
 import { run } from '../../../src/cli/program.js';
+import { TreeCopy } from '../../../src/programs/import/zookeeper/tree-copy.js';
 import { ZooKeeperServer } from '../../../src/programs/import/zookeeper/zookeeper-server.js';
 import { CommandExit } from '../../../src/terminal/exit-codes.js';
 import { FakeTerminal } from '../../cli/fake-terminal.js';
@@ -172,6 +173,20 @@ test("nodes keep their zxids, and later zxids are above the source's, also after
   await skipToEpoch(there, 9);
   expect((await importing()).code).toBe(0);
   expect((await here.must('setData', '/app/m')).stat?.mzxid).toBeGreaterThan(10 * 2 ** 32);
+});
+
+test('an election in ZooKeeper during the import fails it, and a second run gets ahead', async () => {
+  const { there, here, importing } = await setUp();
+  const { check } = TreeCopy.prototype;
+  const spy = vi.spyOn(TreeCopy.prototype, 'check');
+  onTestFinished(() => spy.mockRestore());
+  spy.mockImplementationOnce(async function (this: TreeCopy) {
+    await skipToEpoch(there, 7);
+    return check.call(this);
+  });
+  expect(await importing(['--prefix', '/app'])).toEqual({ code: 1, said: expect.stringContaining('fencing tokens') });
+  expect((await importing(['--prefix', '/app'])).code).toBe(0);
+  expect((await here.must('setData', '/app')).stat?.mzxid).toBeGreaterThan(8 * 2 ** 32);
 });
 
 test('zxids that are too high change nothing, and --new-zxids keeps only the order of siblings', async () => {

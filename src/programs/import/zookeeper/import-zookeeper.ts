@@ -17,8 +17,6 @@ import { TreeCopy } from './tree-copy.js';
 import { ZooKeeperServer } from './zookeeper-server.js';
 
 const maxExamples = 5;
-const zxidWarning =
-  "warning: new zxids are not above ZooKeeper's, which breaks fencing tokens: stop the clients, and repeat the import";
 
 export interface ZooKeeperOptions {
   readonly fromZookeeper?: readonly string[];
@@ -89,6 +87,10 @@ async function report(
     extra.count > 0 &&
       !options.keepExtra &&
       `only in the cluster, and possibly deleted in ZooKeeper since an earlier import: ${examplesOf(extra)}; delete them yourself, or accept them with --keep-extra`,
+    nodes > 0 &&
+      !copy.isAhead &&
+      !options.newZxids &&
+      "ZooKeeper's zxids passed the cluster's during the import, as after an election, which breaks fencing tokens; run the command again",
   ].filter((problem) => problem !== false);
   const same = problems.length === 0;
   const listings = Object.entries({
@@ -125,11 +127,11 @@ async function report(
       ...(same ? [`checked: ${counted(nodes, 'node is', 'nodes are')} equal in ZooKeeper and the cluster`] : []),
     ].join('\n'),
   );
-  for (const line of await warningsOf(copy, options, settings)) terminal.writeError(line);
+  for (const line of await warningsOf(copy, settings)) terminal.writeError(line);
   if (!same) throw new CommandError(problems.join('. '));
 }
 
-async function warningsOf(copy: TreeCopy, options: ZooKeeperOptions, settings: CallSettings): Promise<string[]> {
+async function warningsOf(copy: TreeCopy, settings: CallSettings): Promise<string[]> {
   const { foreignAcls, restricted, saslUsers } = copy;
   const isExposed = restricted.count > 0 && !(await isAuthEnabled(settings));
   return [
@@ -140,7 +142,6 @@ async function warningsOf(copy: TreeCopy, options: ZooKeeperOptions, settings: C
       'note: ACLs name these SASL users, which each need "quorate user add" and "quorate user sasl-password"',
     ),
     ...(isExposed ? [`warning: ${aclBypassText(restricted.count)}: ${aclBypassAdvice}`] : []),
-    ...(copy.isAhead || options.newZxids ? [] : [zxidWarning]),
   ];
 }
 
