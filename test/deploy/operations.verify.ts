@@ -70,12 +70,12 @@ afterAll(async () => {
 
 test('create users, admit anonymous clients, and enable authentication on an open cluster that is in use', async () => {
   await perform(security, 'Access control examples', async (step) => {
-    const starts = ['role add web', 'user add ci', 'role add api', 'role add patroni'];
+    const starts = ['role add web', 'user add ci', 'service account prod/api', 'role add patroni'];
     await site.typeInTerminal(starts.map((start) => step(`quorate ${start}`)).join('\n'));
     await site.type(step('quorate run').replace('…', '--service prod/api --port 8080 -- true'));
   });
   await site.type(monitoring.blocks('sh', 'Prometheus metrics').join(''));
-  await site.type(`quorate grant api config write '*'; quorate grant api service register 'prod/*'`);
+  await site.type(`quorate grant prod/api config write '*'; quorate grant prod/api service register 'prod/*'`);
   await distribute('api.token', 'prometheus.token');
   client = members.client(three, {}, { tokenFile: local('api.token') });
   const anonymous = members.client(three, {}, {});
@@ -112,7 +112,7 @@ test('change the settings, and upgrade and restart the members in turn', async (
   const listBackups = () => site.on(first, 'ls -R /var/backups/quorate');
   await until('a backup was written', async () => (await listBackups()).includes('.snapshot'), 60_000, 1_000);
   await client.config.get('prod/greeting');
-  expect(await site.type('quorate audit --who api --what prod/greeting')).toContain('config read');
+  expect(await site.type('quorate audit --who prod/api --what prod/greeting')).toContain('config read');
 });
 
 test('inspect the cluster, set quotas and verify the audit log', async () => {
@@ -207,7 +207,7 @@ test("run the runbook's commands", async () => {
       ['Alarm `mount`', /mounted\/a/],
       ['Alarm `masterkey`', /master key/i],
       ['Members are down', /leader/],
-      ['Overload', /^api /m],
+      ['Overload', /^prod\/api /m],
       ['CPU starvation', /waits for a CPU/],
       ['Slow disk', /leader/],
       ['Tenant quota', /prod/],

@@ -26,7 +26,8 @@ describe.each([
   });
 });
 
-it('the common guide lists the grants that the examples are tested with', () => {
+it('the common guide creates an account with the grants that the examples are tested with', () => {
   const { text } = new Page('docs/guides/libraries.md');
-  expect([...text.matchAll(/--grant '(.+?)'/g)].map(([, grant]) => grant)).toEqual(grants);
+  const [, service, extra] = /^quorate service account (\S+) --grant '(.+?)'/m.exec(text) ?? [];
+  expect([`service register ${service}`, extra, `config read ${service}.json`]).toEqual(grants);
 });

@@ -44,7 +44,7 @@ it('each access control example grants its own permissions and no others', async
   const root = { QUORATE_TOKEN: new Users(api.replica).enable().session('root') };
   const recipes = ['security', 'monitoring']
     .flatMap((name) => new Page(`docs/operations/${name}.md`).blocks('sh'))
-    .filter((block) => block.includes('quorate user add'));
+    .filter((block) => /quorate (?:user add|service account)/.test(block));
   expect(recipes).toHaveLength(5);
   for (const [, ...words] of callsIn(recipes.join('\n'))) expect(await quorate(words, root), words.join(' ')).toBe(0);
 
