@@ -54,7 +54,6 @@ describe('if the response is lost and the members stay down', () => {
   it.each<Row>([
     ['config.put', configService.put, ({ config }) => config.put('prod/a', 'x')],
     ['config.redact', configService.forget, ({ config }) => config.redact('prod/a', 1)],
-    ['config.purge', configService.purge, ({ config }) => config.purge('prod')],
     ['secrets.use', secretService.useMasterKey, ({ secrets }) => secrets.use('k')],
     ['registry.register', registryService.register, ({ registry }) => registry.register(instance)],
     ['cluster.upgrade', clusterService.upgrade, ({ cluster }) => cluster.upgrade()],
@@ -73,6 +72,13 @@ describe('if the response is lost and the members stay down', () => {
   ])('%s fails with UNREACHABLE', async (_name, method, call) => {
     cluster.member(0).onUnary(method, killAll);
     expect((await failure(call(client()))).reason).toBe('UNREACHABLE');
+  });
+
+  it('config.purge fails with OUTCOME_UNKNOWN', async () => {
+    cluster
+      .member(0)
+      .onUnary(configService.purge, ({ dryRun }, call) => (dryRun ? call.respond({ documents: 1 }) : killAll()));
+    expect((await failure(client().config.purge('prod'))).reason).toBe('OUTCOME_UNKNOWN');
   });
 
   it('config.removeNamespace fails with OUTCOME_UNKNOWN', async () => {
@@ -122,10 +128,21 @@ it('a purge that cannot send its second request does not claim that nothing chan
   let requests = 0;
   cluster
     .member(0)
-    .onUnary(configService.purge, (_, call) =>
-      requests++ === 0 ? call.respond({ documents: 1, more: true }) : call.reject('MEMBER_STARTING'),
+    .onUnary(configService.purge, ({ dryRun }, call) =>
+      dryRun || requests++ === 0 ? call.respond({ documents: 1, more: !dryRun }) : call.reject('MEMBER_STARTING'),
     );
   expect((await failure(client().config.purge('prod'))).reason).toBe('OUTCOME_UNKNOWN');
+});
+
+it('a purge that fails over counts what its first attempt removed', async () => {
+  let left = 5;
+  for (const member of cluster.members)
+    member.onUnary(configService.purge, ({ dryRun }, call) => {
+      if (dryRun || left < 5) return call.respond({ documents: left, versions: 2 * left });
+      left = 2;
+      call.fail(status.UNAVAILABLE, 'lost');
+    });
+  expect(await client().config.purge('prod')).toEqual({ documents: 5, versions: 10 });
 });
 
 describe('the error of a retry', () => {

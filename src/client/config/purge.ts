@@ -36,15 +36,14 @@ export async function purge(connection: Connection, name: string, options?: Purg
     olderThanMs: integer(olderThanMs, 'olderThanMs'),
     dryRun: flag(dryRun, 'dryRun'),
   };
-  const total = { documents: 0, versions: 0 };
-  for (;;) {
-    const { documents, versions, more } = await connection
-      .unary({ ...procedure, writes: !request.dryRun }, request, options)
-      .catch((error: unknown) => {
-        throw !request.dryRun && total.documents + total.versions > 0 ? afterProgress(error) : error;
-      });
-    total.documents += documents;
-    total.versions += versions;
-    if (!more) return total;
+  // A request that fails over reports only what its first attempt has left, so the counts need a request of their own.
+  const { documents, versions } = await connection.unary(procedure, { ...request, dryRun: true }, options);
+  if (request.dryRun) return { documents, versions };
+  let hasProgressed = false;
+  try {
+    while ((await connection.unary({ ...procedure, writes: true }, request, options)).more) hasProgressed = true;
+  } catch (error) {
+    throw hasProgressed ? afterProgress(error) : error;
   }
+  return { documents, versions };
 }
