@@ -216,6 +216,8 @@ export class FakeReplica implements Replica {
       recentBytes,
       persistedRevision: () => this.machine.revision,
       log: silentLog,
+      // With a real clock, a busy host would use up the time slice, and tests would see changes a turn late.
+      now: () => 0,
       onSinkError: (error) => watches.report('a watch', error),
     });
   }
