@@ -90,7 +90,9 @@ describe.skipIf(!canCreateHosts)('members on three hosts', { timeout: 120_000 },
   });
 
   test.skipIf(missingTool('etcdctl', 'etcd-client') !== undefined)('serve etcdctl with its own flags', async () => {
-    const tls = `--endpoints https://${third}:7101 --cacert certs/ca.crt --user ${rootLogin}`;
+    // On a busy host, the login can take longer than the default of 2 s.
+    const patience = '--dial-timeout 30s --command-timeout 30s';
+    const tls = `--endpoints https://${third}:7101 --cacert certs/ca.crt --user ${rootLogin} ${patience}`;
     const line = `ETCDCTL_API=3 etcdctl ${tls} put k v && ETCDCTL_API=3 etcdctl ${tls} get k`;
     expect(await shell(second, line)).toBe('OK\nk\nv\n');
     // Clients that discover members connect to these URLs.

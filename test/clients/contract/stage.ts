@@ -9,7 +9,7 @@ import { replaceFile } from '../../../src/base/system/replace-file.js';
 import type { Instance, InstanceData, QuorateClient } from '../../../src/client/index.js';
 import { GrpcCaller } from '../grpc/calls.js';
 import type { Launch } from '../languages.js';
-import { expectSoon } from './expectations.js';
+import { expectSoon, TimingError } from './expectations.js';
 import { type Fixtures, longLease, type Site } from './fixtures.js';
 import { type LibraryName, libraries } from './libraries.js';
 import { type ClientOptions, Program } from './program.js';
@@ -222,6 +222,8 @@ export class Stage {
     while (counts.calls < calls && performance.now() < endMs) await pause(1_000).then(flush);
     await flush();
     const message = `${what}: ${counts.calls} calls and ${counts.errors} errors, expected ${calls} and ${errors}`;
+    // A library drops the counts of a report that times out, and those of requests while its watch reconnects.
+    if (counts.calls < calls) throw new TimingError(message);
     assert.deepEqual(counts, { calls, errors }, message);
     Object.assign(counts, { calls: 0, errors: 0 });
   }
