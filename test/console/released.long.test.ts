@@ -10,6 +10,7 @@ import {
   editorText,
   expectAccessible,
   follow,
+  loaded,
   logIn,
   press,
   review,
@@ -25,6 +26,7 @@ describeInBrowser('configuration management in the console', (visit) => {
   beforeAll(async () => {
     cluster = await TestCluster.start({ members: 1 });
     config = cluster.client().config;
+    await giveMasterKey(cluster);
   });
   afterAll(() => cluster?.stop());
   const open = async (url: string) => (await visit(cluster.endpoints, { timezoneId: 'Asia/Tokyo' })).open(url);
@@ -143,7 +145,6 @@ describeInBrowser('configuration management in the console', (visit) => {
 
   it('encrypts a document, never reads it, and keeps an edit secret if the secret is deleted meanwhile', async () => {
     const name = 'prod/password';
-    await giveMasterKey(cluster);
     await config.put(name, 'in the open');
     const page = await open(`/config/${name}`);
     await page.getByLabel('Secret').check();
@@ -237,6 +238,7 @@ describeInBrowser('configuration management in the console', (visit) => {
     ] as const) {
       const page = await visitor.open(`/proposals/${id}`);
       await sees(page.locator('h1'), 'is held');
+      await loaded(page);
       await press(page, 'Resume');
       await sees(page.getByRole('dialog'), effect);
       await expectAccessible(page);
@@ -279,6 +281,7 @@ describeInBrowser('configuration management in the console', (visit) => {
     // The link that chat messages carry.
     await bob.goto(`/proposals/${new URL(ann.url()).searchParams.get('id')}`);
     await bob.waitForURL(ann.url());
+    await loaded(bob);
     await press(bob, 'Reject');
     await sees(bob, 'the cluster discards the proposed content');
     await bob.getByLabel('Reason').fill(markup);

@@ -13,6 +13,8 @@ export function press(within: Page | Locator, name: string | RegExp): Promise<vo
 
 /** Clicks a button and then the confirmation button in the dialog that it opens. */
 export async function confirm(page: Page, name: string, inDialog = name): Promise<void> {
+  // Content that loads above the button moves it, and a click is lost if that happens while the mouse is down.
+  await loaded(page);
   await press(page, name);
   await press(page.getByRole('dialog'), inDialog);
 }
