@@ -48,6 +48,13 @@ function printTimes({ durations, seconds, hostCpu }) {
   console.log(`CPU time outside the steps (the kernel and other programs): ${inMinutes(rest)}`);
 }
 
+/** Returns the start of a failure's message, and the line of the test at which it occurred. */
+function gistOf(text) {
+  const lines = text.split(/\n+/);
+  const place = lines.findIndex((line) => /^\s+at .*\.test\.ts:/.test(line));
+  return lines.filter((_, at) => at < 5 || at === place);
+}
+
 function printList(title, lines) {
   console.log([title, ...lines].join('\n  '));
 }
@@ -80,7 +87,7 @@ const testsWhere = (matches) =>
     assertionResults
       .filter(({ status }) => matches(status))
       .map(({ fullName, failureMessages = [] }) =>
-        [`${name}: ${fullName}`, ...failureMessages.flatMap((text) => text.split(/\n+/, 3))].join('\n    '),
+        [`${name}: ${fullName}`, ...failureMessages.flatMap(gistOf)].join('\n    '),
       ),
   );
 const skipped = new Set(testsWhere((status) => status !== 'passed' && status !== 'failed'));
