@@ -12,7 +12,7 @@ import { checkRoots, checkText } from './hidden-layers.js';
 import type { JobDocument, MergeResult } from './jobs.js';
 import { mergePatches, withStringKeys } from './merge-patch.js';
 import { formatOf, isStructured, keepParsed, nodesOf, textOf, withDocumentName } from './reading.js';
-import { springDifferences } from './spring-differences.js';
+import { springDifferences, withoutInherited } from './spring-differences.js';
 import { mergeForSpring } from './spring-merge.js';
 import { asSpringReads } from './spring-names.js';
 
@@ -22,6 +22,9 @@ export interface Merged extends MergeResult {
 }
 
 type Outcome = Pick<Merged, 'yaml' | 'removed' | 'springDiffers' | 'quotedKeys'> & { readonly text: string };
+
+/** The sections of each part, lowest first. */
+type Layers = readonly (readonly Node[])[];
 
 /** @param layers ordered from lowest to highest precedence */
 export function merge(document: JobDocument, layers: readonly JobDocument[]): Merged {
@@ -36,7 +39,7 @@ export function merge(document: JobDocument, layers: readonly JobDocument[]): Me
   const { text, ...notes } = withDocumentName(own, (): Outcome => {
     if (format === 'text') return withoutNotes(parts.map(textOf).at(-1) ?? '');
     if (format === 'env') return withoutNotes(mergeEnv(parts));
-    if (own.merge === 'spring') return withoutNotes(serialize(springSections(parts, format), format));
+    if (own.merge === 'spring') return withoutNotes(serialize(springSections(parts.map(sectionsOf), format), format));
     return mergeWithPatchRules(parts, format);
   });
   return { value: new TextEncoder().encode(text), own: textOf(own), ...notes };
@@ -77,7 +80,7 @@ function mergeWithPatchRules(parts: readonly JobDocument[], format: Format): Out
     text,
     yaml: format === 'YAML' ? result : undefined,
     removed,
-    springDiffers: differences(result, parts, format),
+    springDiffers: differences(result, parts.map(sectionsOf), format, quoted.length > 0),
     quotedKeys: format === 'YAML' ? quoted : [],
   };
 }
@@ -91,9 +94,12 @@ function onlyDocumentOf(part: JobDocument): readonly Node[] {
   });
 }
 
-function differences(result: Node, parts: readonly JobDocument[], format: Format): string[] {
+function differences(result: Node, layers: Layers, format: Format, hasQuotedKeys: boolean): string[] {
   try {
-    return springDifferences(format === 'YAML' ? asSpringReads(result, true) : result, springSections(parts, format));
+    if (format !== 'YAML') return springDifferences(result, springSections(layers, format));
+    const compared = hasQuotedKeys ? (node: Node) => node : withoutInherited(layers.flat());
+    const separate = layers.map((sections) => sections.map(compared));
+    return springDifferences(asSpringReads(compared(result), true), springSections(separate, format));
   } catch (error) {
     // The comparison with Spring's merge rules is only advisory, so content that those rules cannot handle must not
     // fail a document that does not use them.
@@ -102,9 +108,12 @@ function differences(result: Node, parts: readonly JobDocument[], format: Format
   }
 }
 
-function springSections(parts: readonly JobDocument[], format: Format): Node[] {
-  const layers = parts.map((part) => nodesOf(part, 'spring').map((node) => asSpringReads(node, format === 'YAML')));
-  return mergeForSpring(layers);
+function sectionsOf(part: JobDocument): readonly Node[] {
+  return nodesOf(part, 'spring');
+}
+
+function springSections(layers: Layers, format: Format): Node[] {
+  return mergeForSpring(layers.map((sections) => sections.map((node) => asSpringReads(node, format === 'YAML'))));
 }
 
 function serialize(sections: readonly Node[], format: Format): string {

@@ -2,11 +2,12 @@
  * Finds the properties that Spring would resolve differently from a patch-merged document than from the separate files.
  */
 
-import type { Node, Scalar } from '../base/formats/node.js';
+import { isMapping, type Node, type Scalar } from '../base/formats/node.js';
 import { truncate } from '../base/formats/tree.js';
+import { resolveYaml11 } from '../base/formats/yaml-scalars.js';
 import { limits } from '../base/limits.js';
-import { configurationsOf } from './spring-merge.js';
-import { Names, propertiesOf, relaxedName, textOfProperty } from './spring-names.js';
+import { configurationsOf, rootOf } from './spring-merge.js';
+import { conditionOf, Names, propertiesOf, relaxedName, textOfProperty } from './spring-names.js';
 
 /**
  * Matches `spring.config.import` and `spring.profiles.include`, which Spring collects from every section instead of
@@ -45,6 +46,25 @@ export function springDifferences(patched: Node, sections: readonly Node[]): str
     for (const [relaxed, property] of readingOf(propertiesOf(section)))
       if (cumulative.test(relaxed)) compare(relaxed, property, actual.get(relaxed));
   return [...names.values()].slice(0, limits.removalsListed).map((name) => truncate(name));
+}
+
+/**
+ * Returns a function that removes the top-level entries that only the lowest layer defines. Both kinds of merge copy
+ * these unchanged, and they are most of a large layer. The caller must ensure that the merge has changed no key's type.
+ */
+export function withoutInherited(layers: readonly Node[]): (node: Node) => Node {
+  const [lowest, ...higher] = layers;
+  if (!lowest || !layers.every(hasSimpleKeys) || conditionOf(lowest) !== '') return (node) => node;
+  const roots = new Set(['spring', ...higher.filter(isMapping).flatMap((layer) => Array.from(layer.keys(), rootOf))]);
+  return (node) => (isMapping(node) ? new Map([...node].filter(([key]) => roots.has(rootOf(key)))) : node);
+}
+
+/** Other top-level keys, such as `on` or an empty one, give their properties a different root. */
+function hasSimpleKeys(node: Node): boolean {
+  return (
+    isMapping(node) &&
+    [...node].every(([key, { plainKey }]) => /^[a-z]/i.test(key) && !(plainKey && resolveYaml11(plainKey)))
+  );
 }
 
 /** Fast path for the common case, which needs no relaxed binding of names. */

@@ -74,7 +74,8 @@ function overlay(lower: Node, upper: Node): Node {
   return withoutHidden(result);
 }
 
-function rootOf(key: string): string | undefined {
+/** Properties with different roots never override each other. */
+export function rootOf(key: string): string | undefined {
   return relaxedName(key).split('\0')[1];
 }
 
