@@ -24,6 +24,8 @@ import { layersOf, type StoredDocuments } from './stored.js';
 interface Result extends JobDocument {
   /** False for a secret that the plan skips. */
   readonly isKnown: boolean;
+  /** True if the job that merged it has also validated it. */
+  readonly isValid?: boolean;
 }
 
 export class Results {
@@ -63,22 +65,30 @@ export class Results {
     if (!own || names.length === 0) return own;
     const layers = await Promise.all(names.map((layer) => this.layer(layer)));
     const merging = { ...own, isStored: !this.graph.changes.has(name), previous: await this.previous(name) };
-    const merged = this.run([...layers, { ...merging, layers: names }]).get(name);
+    // One job validates the merged tree without parsing it again. A layer's violation must not fail its dependents too.
+    const checks = this.graph.withDependents([name], 'after').size === 1 ? await this.checksOf(merging) : undefined;
+    const schemas = checks?.isStored === merging.isStored ? checks.schemas : undefined;
+    const merged = this.run([...layers, { ...merging, layers: names, schemas }]).get(name);
     const { value, quotedKeys } = present(merged, 'a layered document has a result');
     this.warnings.push(...mergeWarnings({ name, quotedKeys }));
-    return { ...merging, value };
+    return { ...merging, value, isValid: schemas !== undefined };
   });
 
   /** @throws QuorateError SCHEMA_MISMATCH, DOCUMENT_MALFORMED */
   async validate(name: string): Promise<void> {
+    const result = await this.of(name);
+    const checks = result && !result.isValid && (await this.checksOf(result));
+    if (checks) this.run([{ ...result, ...checks }]);
+  }
+
+  /** Returns undefined if the document is not validated. */
+  private async checksOf({ name, isKnown, isStored }: Result) {
     const { namespace, key } = documentName(name);
     const rules = await this.rulesOf(namespace);
     const schemas = rules.schemas.filter((schema) => covers(schema.name.slice(namespace.length + 1), key));
-    const result = await this.of(name);
-    if (!result?.isKnown || (schemas.length === 0 && !rules.checksSyntax)) return;
+    if (!isKnown || (schemas.length === 0 && !rules.checksSyntax)) return undefined;
     // A new schema tolerates no stored violations.
-    const isStored = result.isStored && schemas.every((schema) => rules.before.get(schema.name)?.text === schema.text);
-    this.run([{ ...result, schemas, isStored }]);
+    return { schemas, isStored: isStored && schemas.every(({ name, text }) => rules.before.get(name)?.text === text) };
   }
 
   /** Returns the rules that are in force while the documents are published. */
