@@ -18,7 +18,7 @@ import { InvalidDirectory } from './problems.js';
 import { asChanging, asStored } from './resource-drift.js';
 import { StepRunner } from './step-runner.js';
 
-const cacheCharacters = 128 * MiB;
+const cacheBytes = 128 * MiB;
 
 export interface ApplyOptions extends PlanOptions {
   readonly follow?: boolean | undefined;
@@ -38,7 +38,7 @@ export type Result =
 export class Apply {
   /** The requests that have succeeded. */
   readonly done: string[] = [];
-  private readonly cache = new OutcomeCache(cacheCharacters);
+  private readonly cache = new OutcomeCache(cacheBytes);
 
   constructor(
     private readonly session: Session,
@@ -83,10 +83,15 @@ export class Apply {
     return (await Cluster.of(this.session)).directory(this.directory.name);
   }
 
-  private plan(): Promise<Plan> {
+  private plan(cluster?: Cluster): Promise<Plan> {
     const { options, cache } = this;
     const requiresLastCommit = !options.allowOlderCommit;
-    return makePlan(this.session, this.directory, { ...options, applies: true, requiresLastCommit }, cache);
+    return makePlan(
+      this.session,
+      this.directory,
+      { ...options, applies: true, requiresLastCommit },
+      { cache, cluster },
+    );
   }
 
   private async locked<T>(work: (lock: DirectoryLock) => Promise<T>): Promise<T> {
@@ -114,9 +119,10 @@ export class Apply {
       await lock.claim(asChanging(plan.unrecorded));
       const runner = new StepRunner({ lock, signal, report: this.session.writeError, done: this.done });
       const waiting = [...plan.pending, ...(await runner.run(plan.steps))];
-      if (plan.unrecorded.length > 0) await lock.claim(await asStored(await Cluster.of(this.session), plan.unrecorded));
+      const cluster = plan.unrecorded.length > 0 ? await Cluster.of(this.session) : undefined;
+      if (cluster) await lock.claim(await asStored(cluster, plan.unrecorded));
       if (plan.settles && overwrite) await lock.settle(plan.settles);
-      const after = plan.steps.length > 0 && waiting.length === 0 ? await this.plan() : plan;
+      const after = plan.steps.length > 0 && waiting.length === 0 ? await this.plan(cluster) : plan;
       await lock.disown(after.disowns);
       return { plan: after, waiting };
     });

@@ -1,4 +1,5 @@
 /** The cluster as one caller sees it, including `DirectoryService`, which the client library does not offer. */
+import { memoized } from '../../base/async/concurrently.js';
 import { QuorateError } from '../../base/errors.js';
 import type { Procedure } from '../../client/connection/client-call.js';
 import type { Caller, QuorateClient, RoleInfo, UserInfo } from '../../client/index.js';
@@ -7,6 +8,7 @@ import { grantText } from '../../core/model/grant-text.js';
 import type { AppliedCommit, OwnedResource, ResourceRef } from '../../core/model/ownership.js';
 import type { Permissions } from '../../core/model/permissions.js';
 import { permissionsOf } from '../../terminal/auth/permissions.js';
+import { serviceName } from '../../terminal/parse.js';
 import type { Session } from '../../terminal/session.js';
 import type * as wire from '../../wire/proto/gen/quorate.js';
 import { directoryService, registryService, releaseService } from '../../wire/proto/gen/quorate.js';
@@ -64,7 +66,7 @@ export class Cluster {
     throw new QuorateError(reason, `${who} lacks the permission "${grantText(permission)}"`);
   }
 
-  /** Like the caller's permissions, the roles and users are read once. Each plan has its own Cluster. */
+  /** Like the caller's permissions, the roles, users and services are read once. Each plan has its own Cluster. */
   roles(): Promise<readonly RoleInfo[]> {
     this.roleList ??= this.client.auth.roles();
     return this.roleList;
@@ -74,6 +76,11 @@ export class Cluster {
     this.userList ??= this.client.auth.users();
     return this.userList;
   }
+
+  readonly service = memoized((name: string) => {
+    const { namespace, service } = serviceName(name);
+    return this.client.registry.getService(namespace, service);
+  });
 
   async directory(name: string): Promise<DirectoryState> {
     const pages = await this.pages((pageToken) => this.call(directoryService.get, { name, pageToken }));

@@ -58,14 +58,21 @@ export interface Plan {
 
 type Checked = PlannedStep & { readonly resources: readonly ResourceRef[] };
 
+/** The work that a plan takes over from its apply. */
+interface Shared {
+  readonly cache?: OutcomeCache;
+  /** It must have read nothing before the apply's last change to a resource. */
+  readonly cluster?: Cluster | undefined;
+}
+
 /** @throws InvalidDirectory */
 export async function makePlan(
   session: Session,
   directory: Directory,
   options: PlanOptions,
-  cache?: OutcomeCache,
+  { cache, cluster: known }: Shared = {},
 ): Promise<Plan> {
-  const [cluster, identity] = await Promise.all([Cluster.of(session), clusterIdentity(session.client)]);
+  const [cluster, identity] = await Promise.all([known ?? Cluster.of(session), clusterIdentity(session.client)]);
   const { checkout, takeOver, requiresLastCommit } = options;
   const readState = async () => {
     const found = await cluster.directory(directory.name);
@@ -90,12 +97,15 @@ export async function makePlan(
   const ownership = ownershipOf(directory, state, options, problems);
   const { claims, undeclared } = ownership;
   const prunes = options.prune === true;
-  const outcome = await ResourceChanges.of({ cluster, directory, problems }, undeclared, prunes);
+  const [outcome, freezes] = await Promise.all([
+    ResourceChanges.of({ cluster, directory, problems }, undeclared, prunes),
+    session.client.config.policies.freezes(),
+  ]);
   const context: PlanContext = {
     cluster,
     directory,
     state,
-    freezes: await session.client.config.policies.freezes(),
+    freezes,
     problems,
     warnings: [...directory.warnings],
     outcome,

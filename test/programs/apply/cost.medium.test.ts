@@ -2,7 +2,12 @@
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { Parser } from 'yaml';
 import { QuorateError } from '../../../src/base/errors.js';
-import { configService, directoryService } from '../../../src/wire/proto/gen/quorate.js';
+import {
+  configService,
+  directoryService,
+  registryService,
+  releaseService,
+} from '../../../src/wire/proto/gen/quorate.js';
 import { recordCalls } from '../../support/unary-calls.js';
 import { failure, inEmptyFolder, manifest, startSite, write } from './fixture.js';
 
@@ -41,8 +46,8 @@ it('parses a layer once, and merges and validates each file once', async () => {
   const parses = vi.spyOn(Parser.prototype, 'end');
   onTestFinished(() => parses.mockRestore());
   expect((await site.quorate('apply shop --yes')).code).toBe(0);
-  // Besides the manifest and the layer: each file's syntax in two plans, its own values, and its merged value.
-  expect(parses.mock.calls.length).toBe(2 + 20 * 4);
+  // Besides the manifest and the layer: each file's syntax in two plans, and its own values.
+  expect(parses.mock.calls.length).toBe(2 + 20 * 3);
 });
 
 it('reads own values that do not fit into one response', async () => {
@@ -92,4 +97,16 @@ it.each<[string, (site: Site) => Promise<unknown>, object]>([
   // The CLI itself has found the problem, and has not left it to the member.
   expect(of(directoryService.dryRun)).toHaveLength(1);
   expect(await site.text('prod/app/0.yaml')).toBeUndefined();
+});
+
+it('reads the services and roles once per plan, and the freezes meanwhile', async () => {
+  const site = await startSite();
+  inEmptyFolder();
+  write(
+    manifest('services:', '  prod/web: {policy: least_request}', 'roles:', '  reader: {grants: [config read prod/a]}'),
+  );
+  const { of } = recordCalls();
+  expect((await site.quorate('apply shop --yes')).code).toBe(0);
+  expect(of(registryService.getService)).toHaveLength(3);
+  expect(of(releaseService.listFreezes)[0]?.beside).not.toEqual([]);
 });

@@ -52,11 +52,8 @@ export const serviceKind: ResourceKind<Spec, Service> = {
     (await cluster.configured())
       .filter(({ kind, name }) => kind === 'service' && namespaces.includes(namespaceOf(name)))
       .map(({ name }) => name),
-  read: ({ client }, names) =>
-    concurrently(names, async (name) => {
-      const { namespace, service } = serviceName(name);
-      return [name, currentService(await client.registry.getService(namespace, service))] as const;
-    }),
+  read: (cluster, names) =>
+    concurrently(names, async (name) => [name, currentService(await cluster.service(name))] as const),
   desired(name, entry, { secret }) {
     const desired = canonical({ ...entry, checks: entry.checks?.map((check) => desiredCheck(check, secret)) });
     const { namespace, service } = serviceName(name);
