@@ -14,12 +14,17 @@ export interface Outcome {
 /** The key and the Map's own memory. */
 const entryOverhead = 128;
 
+/** V8 stores a string with one byte per character only if all of them are Latin-1. */
+function bytesOf(text: string): number {
+  return entryOverhead + text.length * (/[\u0100-\uffff]/.test(text) ? 2 : 1);
+}
+
 export class OutcomeCache {
   /** As JSON, oldest first. Text counts against a thread's heap limit, and keeps no larger string alive. */
   private readonly entries = new Map<string, string>();
   private size = 0;
 
-  constructor(private readonly maxCharacters: number) {}
+  constructor(private readonly maxBytes: number) {}
 
   get(key: string): Outcome | undefined {
     const text = this.entries.get(key);
@@ -32,11 +37,11 @@ export class OutcomeCache {
     if (this.entries.has(key)) return;
     const text = JSON.stringify(result ? { ...result, value: asBuffer(result.value).toString('latin1') } : null);
     this.entries.set(key, text);
-    this.size += entryOverhead + text.length;
-    for (const [oldest, { length }] of this.entries) {
-      if (this.size <= this.maxCharacters) break;
+    this.size += bytesOf(text);
+    for (const [oldest, entry] of this.entries) {
+      if (this.size <= this.maxBytes) break;
       this.entries.delete(oldest);
-      this.size -= entryOverhead + length;
+      this.size -= bytesOf(entry);
     }
   }
 }

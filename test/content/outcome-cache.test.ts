@@ -33,6 +33,15 @@ it('parses nothing for a repeated job, until newer results have replaced it', ()
   expect(parsesOf(first)).toBeGreaterThan(0);
 });
 
+it('counts two bytes per character of a result that is not Latin-1', () => {
+  const isKept = (own: string) => {
+    const cache = new OutcomeCache(1_500);
+    cache.add('key', { result: { value: new Uint8Array(), own, removed: [], springDiffers: [], quotedKeys: [] } });
+    return cache.get('key') !== undefined;
+  };
+  expect(['é', '配'].map((char) => isKept(char.repeat(1_000)))).toEqual([true, false]);
+});
+
 it('does not remember a confidential document, whose time to validate would confirm a guess', () => {
   const [cache, parsesOf] = [new OutcomeCache(1_000), countParses()];
   const secret = () => run([document('a.yaml', 'size: 1', { schemas: schemaOf(5), confidential: true })], cache);

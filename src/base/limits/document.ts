@@ -41,7 +41,7 @@ export const documentLimits = {
   /** Maximum input size of one merge or validation job, and of all queued jobs together. */
   contentJobBytes: 16 * MiB,
   /** The results that each content thread keeps for a repeated request. They are part of its heap. */
-  contentCacheCharacters: 8 * MiB,
+  contentCacheBytes: 8 * MiB,
   contentWaitingBytes: 64 * MiB,
   /** Stable versions retained per document. The same number of aborted versions is retained. */
   keptVersions: 100,

@@ -44,6 +44,8 @@ function rulesFor(heapBytes: number) {
     valueCacheBytes: { min: 4 * MiB, full: cache(limits.valueCacheBytes) },
     recentChangesBytes: { min: 2 * MiB, full: cache(limits.recentChangesBytes) },
     contentWaitingBytes: { min: 4 * MiB, full: limits.contentWaitingBytes },
+    // Each of the two content threads has its own cache.
+    contentCacheBytes: { min: 256 * KiB, full: limits.contentCacheBytes, copies: 2 },
     delayedRejectionBytes: { min: 2 * MiB, full: limits.delayedRejectionBytes },
     auditBufferBytes: { min: 2 * MiB, full: limits.auditBufferBytes },
     pollerBytes: { min: 4 * MiB, full: limits.pollerBytes },

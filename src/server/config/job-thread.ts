@@ -11,6 +11,10 @@ const idleMs = 120_000;
 /** A small member stops it right after a job that took this long, and so has probably grown the thread's heap. */
 const longJobMs = 1_000;
 
+export interface ThreadOptions {
+  readonly cacheBytes: number;
+}
+
 export class JobThread {
   private worker: Worker | undefined;
   private idle: NodeJS.Timeout | undefined;
@@ -23,6 +27,7 @@ export class JobThread {
     clearTimeout(this.idle);
     this.worker ??= new Worker(packageFile('dist/bin/content-thread.js'), {
       execArgv: [],
+      workerData: { cacheBytes: processMemory.budget('contentCacheBytes') } satisfies ThreadOptions,
       resourceLimits: { maxOldGenerationSizeMb: this.heapMiB },
     });
     const startedAt = performance.now();

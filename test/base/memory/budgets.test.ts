@@ -70,6 +70,7 @@ test.each([
     memtableBytes: 8 * MiB,
     valueCacheBytes: 64 * MiB,
     recentChangesBytes: 16 * MiB,
+    contentCacheBytes: 8 * MiB,
     peerQueueBytes: 32 * MiB,
     etcdResponseBytes: 512 * MiB,
   });
