@@ -80,7 +80,7 @@ function figureText(figure: number | undefined): string {
 }
 
 function printLine(row: string, label: string, cells: readonly string[]): void {
-  console.log((row.padEnd(26) + label.padEnd(22) + cells.map((cell) => cell.padStart(9)).join('')).trimEnd());
+  console.log((row.padEnd(28) + label.padEnd(22) + cells.map((cell) => cell.padStart(9)).join('')).trimEnd());
 }
 
 async function measureGroup(group: Group, rows: readonly string[], size: number): Promise<void> {
