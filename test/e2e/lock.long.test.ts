@@ -75,3 +75,9 @@ it.each([
   expect([code, output.includes('TERM'), isRunning(Number.parseInt(output, 10))]).toEqual([1, true, false]);
   expect(errors).toContain('(LOCK_LOST)');
 });
+
+it.each(['1ms', '2d'])('rejects --ttl %s as a usage error that gives the range', async (ttl) => {
+  const { code, errors } = await quorate(cluster, 'lock', 'range', '--ttl', ttl, ...node(''));
+  expect(errors).toMatch(/--ttl.* from 1s to 1d/);
+  expect(code).toBe(2);
+});

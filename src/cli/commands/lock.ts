@@ -1,6 +1,8 @@
-import { Argument, type Command, Option } from 'commander';
+import { Argument, type Command, InvalidArgumentError, Option } from 'commander';
 import { afterUnref } from '../../base/async/timers.js';
 import { QuorateError } from '../../base/errors.js';
+import { limits } from '../../base/limits.js';
+import { formatDuration } from '../../base/text/duration.js';
 import type { Lock } from '../../client/index.js';
 import { QuorateClient } from '../../client/quorate-client.js';
 import { killAfterMs, Program, shellExitCode } from '../../programs/run/program.js';
@@ -24,7 +26,7 @@ export function lockCommand(terminal: Terminal): Command {
   return callCommand('lock', 'run a program while holding a lock')
     .addArgument(new Argument('<name>', 'name of the lock, such as prod/cron'))
     .addArgument(new Argument('<program...>', 'the program and its arguments'))
-    .option('--ttl <duration>', 'how long the lock outlives a crash of this command (default: 15s)', duration)
+    .option('--ttl <duration>', 'how long the lock outlives a crash of this command (default: 15s)', lockTtl)
     .addOption(new Option('--wait <duration>', 'the longest wait for the lock (default: no limit)').argParser(duration))
     .option('--no-wait', 'run the program only if the lock is free')
     .addHelpText(
@@ -47,6 +49,15 @@ Examples:
     .action((name: string, line: string[], options: Options, self: Command) =>
       runLocked(name, line, options, self, terminal),
     );
+}
+
+function lockTtl(text: string): number {
+  const ms = duration(text);
+  const { minTtlMs, maxTtlMs } = limits;
+  if (ms >= minTtlMs && ms <= maxTtlMs) return ms;
+  throw new InvalidArgumentError(
+    `Expected a duration from ${formatDuration(minTtlMs)} to ${formatDuration(maxTtlMs)}.`,
+  );
 }
 
 async function runLocked(name: string, line: string[], options: Options, self: Command, terminal: Terminal) {
