@@ -1,6 +1,8 @@
 /** Decides which instance a program is and where it listens, by the same rules as the Python, Go and Java libraries. */
 import { hostname, networkInterfaces } from 'node:os';
 import { QuorateError } from '../../base/errors.js';
+import { limits } from '../../base/limits.js';
+import { isName } from '../../base/names.js';
 import { isWildcardAddress } from '../../base/registry/host.js';
 import { type Address, bracketsHint, parseAddress, withoutBrackets } from '../../base/settings/address.js';
 import { sourceAddress } from '../../net/udp-target.js';
@@ -46,7 +48,7 @@ export async function place(
   routes: Routes,
 ): Promise<Placement> {
   // A wrong name in the code must not go unnoticed for as long as a variable overrides it.
-  const own = parseServiceName(name);
+  const own = serviceOf(name);
   const { weight, metadata, checks, ports } = options;
   const supervised = env.QUORATE_INSTANCE ? parseInstanceName(env.QUORATE_INSTANCE) : undefined;
   const port = portOf(supervised ? undefined : options.port, env.PORT);
@@ -54,7 +56,7 @@ export async function place(
   const given = chosen ? text(chosen, 'address') : undefined;
   const { address, host } = await locate(given, routes);
   const instance = {
-    ...(env.QUORATE_SERVICE ? parseServiceName(env.QUORATE_SERVICE) : own),
+    ...(env.QUORATE_SERVICE ? serviceOf(env.QUORATE_SERVICE) : own),
     id: options.id ?? `${host}-${port}`.replaceAll(/[^A-Za-z0-9.]+/g, '-').replace(/^-/, ''),
     ...supervised,
     address,
@@ -68,6 +70,14 @@ export async function place(
   };
   const listen = listenAddress(env.QUORATE_LISTEN) ?? { host: withoutBrackets(given ?? address), port };
   return { instance, listen, isSupervised: supervised !== undefined };
+}
+
+/** Checks the characters too, because no member sees the name before the program has started to listen. */
+function serviceOf(name: string): Pick<InstanceData, 'namespace' | 'service'> {
+  const parts = parseServiceName(name);
+  if (isName(parts.namespace) && isName(parts.service)) return parts;
+  const rule = `start with an ASCII letter or digit, and have at most ${limits.nameLength} ASCII letters, digits and . _ -`;
+  throw new QuorateError('INVALID_NAME', `'${name}' is not a valid service name: each part must ${rule}`);
 }
 
 /** Returns the address to register, and the host that names the instance. */

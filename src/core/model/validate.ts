@@ -7,9 +7,11 @@ import { isCommit } from '../../base/documents/provenance.js';
 import { QuorateError, type Reason } from '../../base/errors.js';
 import type { LeaseId, Revision } from '../../base/ids.js';
 import { limits } from '../../base/limits.js';
+import { isName } from '../../base/names.js';
 import { bracketsHint, isUnspecified, parseAddress } from '../../base/settings/address.js';
 
-const namePattern = /^[A-Za-z0-9][A-Za-z0-9._-]*$/;
+export { isName };
+
 const keyPattern = /^[A-Za-z0-9][A-Za-z0-9._/-]*$/;
 const portNamePattern = /^[a-z0-9-]+$/;
 const leasePattern = /^[1-9a-f][0-9a-f]{0,15}$/;
@@ -46,11 +48,6 @@ function reject(reason: Reason, field: string, value: string, rule: string): nev
 /** Describes the allowed characters, and tells users of non-Latin scripts where they can use Unicode. */
 function nameRule(others: string, maxLength: number, elsewhere: string): string {
   return `must be 1 to ${maxLength} characters long, start with an ASCII letter or digit, and contain only ASCII letters, digits and ${others}; Unicode is allowed in ${elsewhere}`;
-}
-
-/** Whether the text is a valid name for a namespace, service or instance. */
-export function isName(value: string): boolean {
-  return value.length <= limits.nameLength && namePattern.test(value);
 }
 
 export function isPortName(value: string): boolean {

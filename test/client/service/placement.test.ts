@@ -53,6 +53,14 @@ test.for<[NodeJS.ProcessEnv, InstanceOptions, string]>([
   [{}, { port: 0 }, 'port must be an integer from 1 to 65535'],
   [{ QUORATE_LISTEN: '::1:80' }, {}, 'put an IPv6 address in brackets'],
   [{ QUORATE_SERVICE: 'web' }, {}, 'namespace/service'],
+  [{ QUORATE_SERVICE: 'prod/a b' }, {}, "'prod/a b' is not a valid service name"],
 ])('rejects the variables %j and the options %j', async ([env, options, message]) => {
   await expect(summary(env, options)).rejects.toThrow(message);
 });
+
+test.for(['shop/a b', 'my shop/a', 'shop/-a', `shop/${'a'.repeat(129)}`])(
+  'rejects the name %s, which no member would accept',
+  async (name) => {
+    await expect(place(name, {}, {}, routed)).rejects.toMatchObject({ reason: 'INVALID_NAME' });
+  },
+);
