@@ -31,6 +31,7 @@ describe.each([
     ['truncated JSON', 'a.json', '{}', '{"a":', 'not valid JSON'],
     ['an error message as an env file', 'a.env', 'A=1', 'Error: no such file', 'not a valid env file'],
     ['an env file that ends inside quotes', 'a.env', 'A=1', 'A=1\nKEY="-----BEGIN\nabc=\n', 'closing quote at line 2'],
+    ['a name without a value over an env file that has none', 'a.env', 'A=1', 'A=1\nHOME\n', 'expected NAME=value'],
     ['properties in Latin-1', 'a.properties', 'a=1', latin1('a=é'), 'not UTF-8'],
     ['an empty file over YAML', 'a.yaml', 'a: 1', '', 'is empty'],
     ['a newline over text', 'a', 'text', '\n', 'is empty'],
@@ -61,6 +62,8 @@ describe.each([
     ['custom YAML tags', 'a.yaml', 'a: !Ref b'],
     ['a new empty document', 'a.yaml', ''],
     ['an env file with text after quotes, as shells allow', 'a.env', 'BIN="$HOME"/bin\nNAME=O\'Neil'],
+    ['a new env file that passes a variable on, as Docker allows', 'a.env', 'HTTP_PROXY\r\nA=1\r\nHOME\r\n'],
+    ['a new env file for a shell', 'a.env', 'set -a\n. ./base.env\nA=1\nexport A\nunset B\nset +a\n'],
     ['an encrypted env file', 'a/.env.gpg', Buffer.from([0x8c, 0x0d, 0x04, 0x09, 0xff])],
     ['the template of an env file', 'a/.env.tmpl', '{{ range . }}'],
     ['Latin-1 without a declared format', 'a', latin1('é')],
@@ -69,6 +72,11 @@ describe.each([
     expect(await quorate(lineFor(key))).toMatchObject(ok);
   });
 });
+
+it.each(['ERROR\n', 'A=1\nDB_PASS', 'A=1\nUnauthorized\n', 'HOME\nA="1\n'])(
+  'a new env file %j is not taken for a dialect',
+  (input) => expectRejected('config put prod/a.env -', 4, 'not a valid env file', input),
+);
 
 it('a stable version in another format excuses nothing', async () => {
   await quorate("config put prod/a 'a: [' --content-type application/yaml --unchecked");
@@ -157,6 +165,10 @@ describe('apply', () => {
     expect(stored('a.env')).toBeUndefined();
     await client().config.put('prod/a.env', 'HOME');
     expect([await apply('a.env', 'HOME'), await apply('a.env', 'HOME\nUSER')]).toMatchObject([ok, ok]);
+  });
+
+  it("publishes a new env file in Docker's dialect", async () => {
+    expect(await apply('a.env', 'A=1\nHOME\n')).toMatchObject(ok);
   });
 });
 

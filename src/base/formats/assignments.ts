@@ -103,3 +103,17 @@ export function readEnv(text: string, quotes?: 'closed' | 'whole'): EnvLine[] {
     return { key, value: quoted ?? literal, written, offset: match.index, isExported, literal, comment };
   });
 }
+
+/** Docker passes a bare name's value on. Lower case is more likely an error message, and a missing newline truncation. */
+const bareName = /^[A-Z_][A-Z\d_]*[ \t]*\n$/;
+const shellCommand = /^(?:set[ \t]+[-+]|(?:export|unset|source|\.)[ \t]+\S)/;
+
+/** Removes the lines of an env file that assign nothing, but are valid for Docker or a shell. */
+export function withoutEnvDirectives(text: string): string {
+  const input = withLineFeeds(text);
+  const replace = (written: string, _export: unknown, key: unknown, _quoted: unknown, _rest: unknown, at: number) => {
+    const line = input.slice(at, at + written.length + 1);
+    return key === undefined && (bareName.test(line) || shellCommand.test(line)) ? '' : written;
+  };
+  return input.replace(envLine, replace);
+}

@@ -63,6 +63,21 @@ export async function syntaxProblem(value: Value, mayQuote: boolean): Promise<st
   }
 }
 
+/**
+ * Returns true for an env file that has assignments, and whose other lines are valid for Docker or a shell. A new document
+ * may use that dialect. An existing one may have readers that reject it, such as `run --expand`.
+ */
+export async function isEnvDialect(value: Value): Promise<boolean> {
+  if (formatToCheck(value) !== 'env') return false;
+  const { readEnv, withoutEnvDirectives } = await import('../../base/formats/assignments.js');
+  try {
+    return readEnv(withoutEnvDirectives(decodeTextFile(value.bytes).text), 'closed').length > 0;
+  } catch (error) {
+    if (error instanceof Malformed) return false;
+    throw error;
+  }
+}
+
 export function encodingProblem({ name, bytes, contentType }: Value): string | undefined {
   const mustBeText =
     /^text\//i.test(contentType) || declaredFormat({ contentType, key: contentType ? '' : name }) !== undefined;

@@ -6,7 +6,15 @@ import { bomEncoding } from '../../base/text/byte-order-mark.js';
 import { CommandError, CommandExit } from '../exit-codes.js';
 import { escapeControls } from '../output/table.js';
 import type { Terminal } from '../terminal.js';
-import { encodingProblem, formatToCheck, isBlank, likelyMistakes, syntaxProblem, type Value } from './syntax.js';
+import {
+  encodingProblem,
+  formatToCheck,
+  isBlank,
+  isEnvDialect,
+  likelyMistakes,
+  syntaxProblem,
+  type Value,
+} from './syntax.js';
 
 export interface CheckOptions {
   readonly strict?: boolean | undefined;
@@ -84,7 +92,10 @@ export async function problemsOf(value: NewValue, mayQuote: boolean, options: Ch
     problems.push({ text: encoding, isFatal: !isKept && (await isNew(value, encodingDefect)) });
   }
   const syntax = await syntaxProblem(value, mayQuote);
-  if (syntax) problems.push({ text: syntax, isFatal: !(isEmpty && value.isOwn) && (await isNew(value, syntaxDefect)) });
+  if (syntax) {
+    const isExcused = (isEmpty && value.isOwn) || ((await isEnvDialect(value)) && !(await value.replaced()));
+    problems.push({ text: syntax, isFatal: !isExcused && (await isNew(value, syntaxDefect)) });
+  }
   return problems;
 }
 

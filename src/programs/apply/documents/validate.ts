@@ -6,7 +6,13 @@ import { QuorateError } from '../../../base/errors.js';
 import { keysOf } from '../../../base/formats/tree.js';
 import { limits } from '../../../base/limits.js';
 import { decodeTextFile } from '../../../base/system/text-file.js';
-import { formatToCheck, likelyMistakes, syntaxProblem, valueProblems } from '../../../terminal/files/syntax.js';
+import {
+  formatToCheck,
+  isEnvDialect,
+  likelyMistakes,
+  syntaxProblem,
+  valueProblems,
+} from '../../../terminal/files/syntax.js';
 import { namespaceOf } from '../kinds/names.js';
 import { namespaceKind } from '../kinds/namespace.js';
 import { schemaKind } from '../kinds/schema.js';
@@ -48,11 +54,12 @@ async function checkSyntax(context: DocumentContext, { name, current, desired }:
   if (layers.length > 0 && decodeTextFile(bytes).text.trim() === '') return;
   const value = { name, bytes, contentType };
   warnings.push(...(await likelyMistakes(value)).map((mistake) => `${name}: ${mistake}`));
-  // Env files come in dialects, and one that the document already uses needs no "verbatim".
+  // Env files come in dialects, and one that the document starts with or already uses needs no "verbatim".
   const isDialect =
     formatToCheck(value) === 'env' &&
-    current !== undefined &&
-    (await syntaxProblem({ ...value, bytes: await ownContent(context.stored, current) }, false)) !== undefined;
+    (current === undefined
+      ? await isEnvDialect(value)
+      : (await syntaxProblem({ ...value, bytes: await ownContent(context.stored, current) }, false)) !== undefined);
   const excused = isDialect ? await syntaxProblem(value, !secret) : undefined;
   for (const problem of await valueProblems(value, !secret)) {
     if (problem === excused) continue;
