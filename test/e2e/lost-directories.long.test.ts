@@ -48,6 +48,7 @@ it('two empty members go on without the third after a restore, or with a shorter
   writeFileSync(path.join(cluster.directory, 'password'), 'any password', { mode: 0o600 });
   const status = await quorate(cluster, 'status', '--user', 'root', '--password-file', 'password');
   expect(status).toMatchObject({ code: 5, errors: expect.stringContaining('waiting for n3, ') });
+  expect(await quorate(cluster, 'status')).toMatchObject({ code: 5, errors: expect.stringContaining('start n3') });
   await stop();
   const directories = survivors.map((name) => cluster.dataDirectory(name));
   for (const directory of directories) renameSync(directory, `${directory}.waited`);

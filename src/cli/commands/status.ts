@@ -83,7 +83,7 @@ Examples:
           : members.find(({ failure }) => failure)?.failure;
         const message =
           cause === undefined
-            ? `no majority of the members agrees on a leader; ${lostQuorumAdvice}`
+            ? `no majority of the members agrees on a leader; ${firstStartAdvice(members)}${lostQuorumAdvice}`
             : `no member responds: ${causeIn(cause)}`;
         throw new CommandError(message, CommandExit.UNAVAILABLE);
       }
@@ -99,6 +99,13 @@ Examples:
           CommandExit.UNAVAILABLE,
         );
     });
+}
+
+/** Returns an empty string unless the members that respond are empty, and so wait for the others. */
+function firstStartAdvice(members: readonly MemberView[]): string {
+  const silent = members.flatMap(({ name, address, status }) => (status ? [] : (name ?? address)));
+  if (silent.length === 0 || members.some(({ status }) => status && status.lastIndex > 0)) return '';
+  return `those that respond have no data, and a new cluster waits for every listed member, so start ${namesText(silent)}; `;
 }
 
 async function viewOf(servers: Servers, members: readonly MemberView[], timeoutMs: number): Promise<ClusterView> {
