@@ -65,6 +65,8 @@ describe.each([
     ['a new env file that passes a variable on, as Docker allows', 'a.env', 'HTTP_PROXY\r\nA=1\r\nHOME\r\n'],
     ['a new env file for a shell', 'a.env', 'set -a\n. ./base.env\nA=1\nexport A\nunset B\nset +a\n'],
     ['an encrypted env file', 'a/.env.gpg', Buffer.from([0x8c, 0x0d, 0x04, 0x09, 0xff])],
+    ["Laravel's encrypted env file", 'a/.env.production.encrypted', 'eyJpdiI6+/'],
+    ["Symfony's compiled env file", 'a/.env.local.php', '<?php return [];'],
     ['the template of an env file', 'a/.env.tmpl', '{{ range . }}'],
     ['Latin-1 without a declared format', 'a', latin1('é')],
   ])('accepts %s', async (_, key, content) => {

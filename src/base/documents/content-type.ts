@@ -42,7 +42,7 @@ export function contentTypeOfExtension(name: string): string {
 }
 
 /** Names such as `.env.gpg` and `.env.j2` are made from an env file, or make one. */
-const derivedEnding = /\.(?:age|asc|enc|gpg|pgp|sig|erb|j2|tmpl|tpl|md)$/i;
+const derivedEnding = /\.(?:age|asc|enc|encrypted|gpg|pgp|sig|erb|j2|jinja2?|c?tmpl|tpl|md|php|[cm]?[jt]s)$/i;
 
 /** Infers the content type of a new document from its name. Returns an empty string if it needs none. */
 export function contentTypeFor(name: string): string {
