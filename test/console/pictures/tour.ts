@@ -83,7 +83,7 @@ export class Tour {
     await this.page.goto('/services/prod/checkout/c-1');
     await press(this.page, 'Drain');
     await press(this.page.getByRole('dialog'), 'Drain');
-    await this.dialog('drain', 'you can stop it now');
+    await this.dialog('drain', 'c-1 is drained');
     await this.show('instance-draining', 'Undo drain');
     await this.page.keyboard.press('?');
     await this.dialog('keyboard', 'single-key shortcuts');
