@@ -276,7 +276,7 @@ describeInBrowser('configuration management in the console', (visit) => {
     await ann.goto('/config/bank/rate');
     await review(ann, 'too high');
     await press(ann, 'Propose change');
-    await sees(ann, 'Withdraw');
+    await ann.getByRole('button', { name: 'Withdraw', exact: true }).waitFor();
     expect(await ann.getByRole('button', { name: 'Reject' }).count()).toBe(0);
     // The link that chat messages carry.
     await bob.goto(`/proposals/${new URL(ann.url()).searchParams.get('id')}`);
@@ -299,7 +299,7 @@ describeInBrowser('configuration management in the console', (visit) => {
     await ann.getByLabel('Secret').check();
     await review(ann, 'hush');
     await press(ann, 'Propose change');
-    await sees(ann, 'Withdraw');
+    await ann.getByRole('button', { name: 'Withdraw', exact: true }).waitFor();
     await bob.goto(ann.url());
     await confirm(bob, 'Reject');
     await sees(ann.locator('h1'), 'was rejected');
