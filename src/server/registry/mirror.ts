@@ -73,9 +73,9 @@ export class InstanceMirror implements WatchSink {
     this.boundary = replica.faults.boundary('instance-mirror');
   }
 
-  /** All subscribers have received every change up to this revision. */
-  get revision(): number {
-    return this.scans.length > 0 ? 0 : (this.watcher?.deliveredRevision ?? 0);
+  /** Returns the revision up to which the subscriber has received every change, or 0 while it is loading. */
+  revisionOf(subscriber: InstanceSubscriber): number {
+    return this.isLoading(subscriber) ? 0 : (this.watcher?.deliveredRevision ?? 0);
   }
 
   /** Adds a subscriber, which receives all existing records asynchronously. Returns a function that unsubscribes it. */

@@ -39,6 +39,8 @@ export interface IndexFeed {
   stop(): void;
   /** Whether the listener has received everything that this member has applied. */
   isCurrent(): boolean;
+  /** Returns the revision up to which the listener has received every change, or 0 while it is loading. */
+  revision(): number;
   /** Whether the listener has received every change up to the revision. */
   hasReached(revision: number): boolean;
   /**
@@ -53,6 +55,21 @@ export class ServiceIndex {
   private readonly unparsed = new Unparsed((version) => this.boundary.retry(version.key, () => this.list(version)));
   /** Parsing is deferred, so the mirror's own error boundary does not cover it. */
   private readonly boundary: Boundary;
+  private readonly subscriber: InstanceSubscriber = {
+    task: 'service-catalog',
+    onInstance: (version, newest) => this.unparsed.add(version, newest),
+    onGone: (key) => {
+      this.unparsed.flush();
+      this.boundary.clear(key);
+      this.unlist(key);
+    },
+    onSettings: (version) => {
+      const { key, modRevision, deleted } = version;
+      const service = this.serviceAt(key);
+      service.settings = deleted ? undefined : version;
+      this.onChanged(key, service, modRevision);
+    },
+  };
   private users = 0;
   private unsubscribe: (() => void) | undefined;
   private idleTimer: NodeJS.Timeout | undefined;
@@ -61,12 +78,12 @@ export class ServiceIndex {
     private readonly replica: Pick<Replica, 'machine' | 'hub' | 'faults'>,
     private readonly mirror = new InstanceMirror(replica),
   ) {
-    this.boundary = replica.faults.boundary('service-catalog');
+    this.boundary = replica.faults.boundary(this.subscriber.task);
   }
 
-  /** The index and its listeners have every change up to this revision. It is 0 while any of them is loading. */
+  /** The index has every change up to this revision. It is 0 while the index is loading, but not while a listener is. */
   get revision(): number {
-    return this.users > 0 ? this.mirror.revision : 0;
+    return this.users > 0 ? this.mirror.revisionOf(this.subscriber) : 0;
   }
 
   /** The services that have instances or settings, by `namespace/service`. Do not hold it across event loop turns. */
@@ -128,6 +145,7 @@ export class ServiceIndex {
         this.release();
       },
       isCurrent: () => unsubscribe !== undefined && this.mirror.isCurrent(subscriber),
+      revision: () => (unsubscribe ? this.mirror.revisionOf(subscriber) : 0),
       hasReached: (revision) => unsubscribe !== undefined && this.mirror.hasReached(subscriber, revision),
       read: (call, step, level) => {
         feed.start();
@@ -161,22 +179,7 @@ export class ServiceIndex {
 
   /** The mirror calls subscribers in order, and the index subscribes before its listeners. */
   private retain(): void {
-    if (this.users++ > 0) return;
-    this.unsubscribe = this.mirror.subscribe({
-      task: this.boundary.task,
-      onInstance: (version, newest) => this.unparsed.add(version, newest),
-      onGone: (key) => {
-        this.unparsed.flush();
-        this.boundary.clear(key);
-        this.unlist(key);
-      },
-      onSettings: (version) => {
-        const { key, modRevision, deleted } = version;
-        const service = this.serviceAt(key);
-        service.settings = deleted ? undefined : version;
-        this.onChanged(key, service, modRevision);
-      },
-    });
+    if (this.users++ === 0) this.unsubscribe = this.mirror.subscribe(this.subscriber);
   }
 
   private release(): void {

@@ -101,7 +101,7 @@ it('withdraws a record from the subscriber that throws on it, and offers it agai
   await turns();
   register(replica, { id: 'changed', zone: 'bad' });
   register(replica, { id: 'later', zone: 'a' });
-  await until('the mirror has caught up', () => mirror.revision === replica.machine.revision);
+  await until('the mirror has caught up', () => mirror.revisionOf(other) === replica.machine.revision);
   expect([picky.seen, picky.complete]).toEqual([['later:a'], 1]);
   expect(other.seen).toEqual(['changed:bad', 'later:a', 'stored:bad']);
   expect(replica.caught.map(({ subject }) => subject)).toEqual([

@@ -39,11 +39,21 @@ it('holds the instances only while it is used', async () => {
   expect([...index.services.keys()]).toEqual(['prod/web']);
 });
 
+it('stays readable while a new listener loads', async () => {
+  const { replica, index, listen, caughtUp } = start();
+  listen();
+  await caughtUp();
+  const { revision } = replica.machine;
+  const late = listen();
+  expect([index.revision, late.hasReached(revision)]).toEqual([revision, false]);
+  await until('the listener has loaded', () => late.hasReached(revision));
+});
+
 it('parses a change once for all listeners', async () => {
   const { replica, listen, caughtUp } = start();
   const parsed = new Set<object>();
-  for (let i = 0; i < 3; i++) listen((_service, row, version) => parsed.add(row).add(readInstance(version)));
-  await caughtUp();
+  const feeds = [1, 2, 3].map(() => listen((_service, row, version) => parsed.add(row).add(readInstance(version))));
+  await until('the listeners have loaded', () => feeds.every((feed) => feed.isCurrent()));
   parsed.clear();
   register(replica, { port: 2 });
   await caughtUp();

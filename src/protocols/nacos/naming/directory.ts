@@ -111,7 +111,7 @@ export class Directory implements IndexListener {
 
   /** `onChange` has reported every change up to this revision. */
   get revision(): number {
-    return this.index.revision;
+    return this.feed.revision();
   }
 
   onInstance(service: IndexedService, row: InstanceRow, version: KeyVersion): void {
