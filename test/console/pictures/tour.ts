@@ -315,7 +315,7 @@ export class Tour {
       await follow(this.page, 'waiting for your review');
       await this.show('review', 'Approve');
       await press(this.page, 'Reject');
-      await this.dialog('reject', 'Its author sees');
+      await this.dialog('reject', 'The author sees');
     } finally {
       await Promise.all([ann?.close(), cy?.close()]);
     }
