@@ -39,7 +39,8 @@ export class UdpProbe implements Probe {
         fail(error);
         return;
       }
-      silence = setTimeout(finish, Math.min(maxWaitMs, check.timeoutMs / 2), passed);
+      // If this process was blocked, an error may be waiting to be read.
+      silence = setTimeout(() => setImmediate(finish, passed), Math.min(maxWaitMs, check.timeoutMs / 2));
       socket?.send('', (failure) => failure && fail(failure));
     };
     const open = (outcome: readonly string[] | Error): void => {
