@@ -2,6 +2,7 @@
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { systemClock } from '../../../src/probes/clock.js';
+import { freePort } from '../../support/ports.js';
 import { until } from '../../support/until.js';
 import { ConsulApi } from './consul-api.js';
 import { runChecks } from './run-checks.js';
@@ -93,7 +94,8 @@ it('a check that cannot be run is critical', async () => {
     [{ GRPC: '[::1' }, 'invalid address'],
     [{ GRPC: `${address}/a b\n` }, 'gRPC check'],
     [{ GRPC: address, GRPCUseTLS: true }, 'gRPC check'],
-    [{ UDP: address }, 'connection refused'],
+    // The UDP port with the server's ephemeral number may be open, for example as a lock of freePort().
+    [{ UDP: `127.0.0.1:${await freePort()}` }, 'connection refused'],
     [{ H2PING: address }, 'HTTP2 ping of'],
     [{ AliasService: 'none/%', Interval: null }, 'service none/% does not exist'],
   ];
