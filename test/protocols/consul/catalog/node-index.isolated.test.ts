@@ -5,7 +5,14 @@ it('stops following the registry when it is idle, and starts again on the next u
   vi.useFakeTimers();
   onTestFinished(() => void vi.useRealTimers());
   const stop = vi.fn();
-  const feed = vi.fn(() => ({ start() {}, stop, read() {}, isCurrent: () => true, hasReached: () => true }));
+  const feed = vi.fn(() => ({
+    start() {},
+    stop,
+    read() {},
+    isCurrent: () => true,
+    revision: () => 0,
+    hasReached: () => true,
+  }));
   const index = new NodeIndex({ feed });
   for (let use = 0; use < 2; use++) {
     index.instancesOn('default', 'a', 1);
