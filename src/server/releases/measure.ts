@@ -15,7 +15,7 @@ import type { MachineHost } from './in-turns.js';
 import { carriedOver, type Investigation } from './investigation.js';
 import { checkMetrics, noMetrics } from './metrics/check.js';
 import type { MetricSource } from './metrics/prometheus.js';
-import type { Observations } from './observations.js';
+import type { Listing, Observations } from './observations.js';
 import { harmedPeers } from './peers.js';
 import { healthWithErrors, judgeRequests, type RequestMemory, tally } from './requests.js';
 import { serviceDetectionMs, trendOf } from './service-trend.js';
@@ -41,7 +41,7 @@ interface ServiceMemory extends RequestMemory {
   readonly untriedAt?: number | undefined;
 }
 
-export interface Round extends Pick<ConsumerList, 'knownRanks' | 'exitedCanaries'> {
+export interface Round extends Listing, Pick<ConsumerList, 'exitedCanaries'> {
   readonly release: Release;
   readonly consumers: readonly ExaminedConsumer[];
   readonly observations: Observations;
@@ -90,7 +90,7 @@ export async function measure(host: MachineHost, round: Round, last: Memory | un
   const cohorts = parts.map(({ cohort }) => cohort);
   const consumers = cohorts.flatMap((cohort) => cohort.consumers.filter((each) => each.cohort === cohort.name));
   const { pinned } = slotsOf(release, currentStep(release));
-  observations.record(consumers, clock, isSuspended(release) ? new Set() : pinned, round.knownRanks);
+  observations.record(consumers, clock, isSuspended(release) ? new Set() : pinned, round);
   const metrics = await checkMetrics(round.prometheus, release, cohorts, observations);
   const stepMs = release.steps[currentStep(release)]?.forMs ?? 0;
   const services: Assessment[] = [];

@@ -8,18 +8,21 @@ import { NO_RANK } from '../../core/model/releases/release.js';
 import type { CallCounts } from '../../replica/watch/reports.js';
 import { mostlyServes, noCalls, normalOf } from './comparison.js';
 import type { ExaminedConsumer } from './consumer-health.js';
+import type { ConsumerList } from './consumer-list.js';
 import { Series } from './series.js';
 
 interface Observation {
   readonly consumer: ExaminedConsumer;
   /** Changes whenever one of its instances registers or changes its condition. */
   readonly fingerprint: string;
-  /** Undefined if it was there in the first round. */
+  /** Undefined if it may have been there before the first round. */
   readonly joinedAt: number | undefined;
   /** Since when it has had its version, has been running with it, and has been failing. */
   readonly versionSince: number;
   readonly runningSince: number | undefined;
   readonly failingSince: number | undefined;
+  /** False if it may have had its version before `versionSince`. */
+  readonly isVersionExact: boolean;
   /** Its longest run with this version. */
   readonly longestMs: number;
   /** Since when it has been without a result. */
@@ -48,6 +51,12 @@ interface Before {
   readonly normal: CallCounts;
 }
 
+/** What a round knows about its consumer list. */
+export interface Listing extends Pick<ConsumerList, 'knownRanks'> {
+  /** False if running consumers may be missing. */
+  readonly isReliable: boolean;
+}
+
 export class Observations {
   private known = new Map<string, Observation>();
   /** By selection hash, or by name if the current step does not rank the canary. */
@@ -57,7 +66,12 @@ export class Observations {
   /** The series that this round has used, and those of the previous one. */
   private series = new Map<string, Series>();
   private lastSeries = new Map<string, Series>();
-  private startedAt: number | undefined;
+  /**
+   * True once an earlier round has had a reliable list. Until then, a consumer that appears may have been running all
+   * along: its member had not answered, or it was reconnecting.
+   */
+  private knowsFleet = false;
+  private wasReliable = false;
   private clock = 0;
   /** For each service that has lost a consumer in this round, that consumer's name. */
   gone = new Map<string, string>();
@@ -70,17 +84,17 @@ export class Observations {
 
   /**
    * @param pinned the step's listed canaries, which may have left before this leader saw them
-   * @param knownRanks see ConsumerList
    */
   record(
     consumers: readonly ExaminedConsumer[],
     clock: number,
     pinned: ReadonlySet<number>,
-    knownRanks?: ReadonlySet<number | undefined>,
+    { knownRanks, isReliable }: Listing,
   ): void {
     const before = this.known;
     this.clock = clock;
-    this.startedAt ??= clock;
+    this.knowsFleet ||= this.wasReliable;
+    this.wasReliable = isReliable;
     [this.lastSeries, this.series] = [this.series, new Map()];
     // If processes that share a name are in both groups, the canary comes last and counts.
     const ordered = consumers.toSorted((a, b) => Number(a.has) - Number(b.has));
@@ -102,7 +116,7 @@ export class Observations {
       if (clock - since > limits.startupDeadlineMs && !pinned.has(slot as number)) this.absences.delete(slot);
     if (this.befores.size > 2 * limits.consumersPerRelease) this.befores.clear();
     // A former canary that comes back was restarted, which is no sign of a deployment.
-    const newcomers = consumers.filter(({ name }) => clock !== this.startedAt && !this.everSeen.has(name));
+    const newcomers = consumers.filter(({ name }) => this.knowsFleet && !this.everSeen.has(name));
     const leavers = gone.flatMap((each) => (wasSelected(each) ? [] : each.consumer));
     this.turnover = new Set([...newcomers, ...leavers].map(({ cohort }) => cohort));
     this.gone = new Map(gone.map(({ consumer }) => [consumer.cohort, consumer.name]));
@@ -168,8 +182,8 @@ export class Observations {
 
   /** Returns how long it is known to have had its version, and whether this leader saw it get that. */
   versionAge(name: string): { readonly ms: number; readonly isExact: boolean } {
-    const since = this.known.get(name)?.versionSince ?? this.clock;
-    return { ms: this.clock - since, isExact: since !== this.startedAt };
+    const { versionSince = this.clock, isVersionExact = this.knowsFleet } = this.known.get(name) ?? {};
+    return { ms: this.clock - versionSince, isExact: isVersionExact };
   }
 
   /** Returns the time since a canary's start, if it has had the release from its start. */
@@ -243,12 +257,13 @@ export class Observations {
     const isSteady = isSameVersion && present?.fingerprint === fingerprint && !hasRestarted;
     const isRunning = health.kind === 'running' && awaited === '';
     const runningSince = isRunning ? ((isSteady ? present.runningSince : undefined) ?? clock) : undefined;
-    const isNewcomer = !last && clock !== this.startedAt && !this.everSeen.has(name);
+    const isNewcomer = !last && this.knowsFleet && !this.everSeen.has(name);
     return {
       consumer,
       fingerprint,
       joinedAt: isNewcomer ? clock : last?.joinedAt,
       versionSince: isSameVersion && last ? last.versionSince : clock,
+      isVersionExact: last ? !isSameVersion || last.isVersionExact : this.knowsFleet,
       runningSince,
       longestMs: Math.max(isSameVersion && last ? last.longestMs : 0, clock - (runningSince ?? clock)),
       failingSince: health.kind === 'failing' ? (present?.failingSince ?? clock) : undefined,

@@ -62,10 +62,10 @@ export class ReleaseAnalysis {
     const last = host.machine.releases.analysisResultOf(release);
     const found = await consumers.followers(namespace, id, pinned && step);
     const examined = await examineAll(host, release, found.followers);
-    const { knownRanks, exitedCanaries } = found;
-    const round = { release, consumers: examined, knownRanks, exitedCanaries, observations, prometheus };
-    const measured = await measure(host, round, memoryOf(last) ?? this.legacyMemory);
     const doubt = found.tooMany && release.guard ? tooManyText() : this.context.doubt(found.silent);
+    const list = { knownRanks: found.knownRanks, exitedCanaries: found.exitedCanaries, isReliable: doubt === '' };
+    const round = { release, consumers: examined, observations, prometheus, ...list };
+    const measured = await measure(host, round, memoryOf(last) ?? this.legacyMemory);
     const command = { kind: 'releaseJudge', namespace, id, movedAt, round: last?.round ?? 0 } as const;
     this.noteCanaries(release, measured, last);
     if (!release.guard) {

@@ -221,7 +221,7 @@ it('shows the text of a rejection only to callers who may read all documents of 
 
 async function decisionOf(driver: ReleaseDriver, release: Release, consumer: ReleaseConsumer) {
   const consumers = await examineAll(driver, release, [consumer]);
-  const round = { release, consumers, knownRanks: undefined, observations: new Observations(), prometheus: undefined };
+  const round = { release, consumers, isReliable: true, observations: new Observations(), prometheus: undefined };
   const measured = await measure(driver, round, undefined);
   return decide(driver.machine, release, measured, { doubt: '' }, { incident: undefined });
 }

@@ -14,7 +14,7 @@ function harmedAmong(failures: number[][]): string[] {
     return consumer(`peer-${at}`, { intervals, ...sumOfCounts(intervals) });
   });
   const observations = new Observations();
-  observations.record(peers, 0, new Set());
+  observations.record(peers, 0, new Set(), { isReliable: true });
   const controlPast = counts(9_000, { errors: 90 });
   const comparison = {
     cohort: cohortOf('prod/web', peers),

@@ -27,7 +27,7 @@ function verdict(
       intervals: window.map((calls) => counts(calls)),
     };
     cohort = cohortOf('prod/web', [consumer('canary', { has: true, before: counts(before), ...own }), ...control]);
-    observations.record(cohort.consumers, at * 10_000, new Set());
+    observations.record(cohort.consumers, at * 10_000, new Set(), { isReliable: true });
     canaries.update(cohort.canaries, at * 10_000);
   }
   const baseline = { ...counts(90 * cohort.consumers.length), consumers: cohort.consumers.length };

@@ -348,6 +348,29 @@ const certainCases: readonly Case[] = [
     promoted(0),
     { restart, services: [{ ...web, outcomes: { ...outcomes, coldMs: 60_000 } }] },
   ],
+  [
+    'members answer late at first, so that running programs seem to have just started',
+    { ...promoted(1), needsNoRestart: true },
+    {
+      noise: [
+        { kind: 'slow members', atMs: 90_000, forMs: 10_000 },
+        { kind: 'outage', service: 'web', symptom: 'fails checks', atMs: 105_000, forMs: 30_000 },
+      ],
+    },
+  ],
+  [
+    'a canary that a new leader hears of late is no proof that the release can start',
+    rolledBack(),
+    {
+      ...harm('fails requests', { onset: 'at the next start' }),
+      restart,
+      noise: [
+        { kind: 'outage', service: 'web', symptom: 'fails checks', atMs: 105_000, forMs: 30_000 },
+        { kind: 'election', atMs: 220_000, forMs: 5_000 },
+        { kind: 'slow members', atMs: 220_000, forMs: 10_000 },
+      ],
+    },
+  ],
   ['a shared outage passes', promoted(1), trouble('outage', { symptom: 'fails requests' }, 30_000)],
   [
     'a shared outage shows only in metrics',

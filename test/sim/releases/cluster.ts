@@ -29,6 +29,8 @@ export class Cluster {
   readonly members = [0, 1, 2].map(() => this.newMember());
   private analyzer: CanaryAnalyzer | undefined;
   private electedAtMs = 0;
+  /** Until then, the members do not answer the analysis, as when they have not applied the release yet. */
+  slowUntilMs = 0;
 
   constructor(private readonly prometheus: MetricSource) {
     this.driver.level = KNOWN_LEVEL;
@@ -111,13 +113,13 @@ export class Cluster {
     ranks: () => Promise.reject(new Error('only releases in the older format need ranks')),
     candidates: async (query) =>
       listOf(this.members.flatMap((each) => [...localCandidates(each, query), ...candidateExits(each, query)])),
-    followers: async (_, id, step) =>
-      listOf(
-        this.members.flatMap((each) => [
-          ...localWatches(each, this.release(id), step),
-          ...releaseExits(each, this.release(id), step),
-        ]),
-      ),
+    followers: async (_, id, step) => {
+      if (this.nowMs < this.slowUntilMs) return { ...listOf([]), silent: ['n2', 'n3'] };
+      const release = this.release(id);
+      return listOf(
+        this.members.flatMap((each) => [...localWatches(each, release, step), ...releaseExits(each, release, step)]),
+      );
+    },
   };
 
   private readonly errors: unknown[] = [];

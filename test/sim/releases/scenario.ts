@@ -108,6 +108,8 @@ export interface Change {
     readonly state?: ReleaseState;
     readonly why?: string;
     readonly suspensions?: number | { readonly max: number } | undefined;
+    /** True if the analysis must not ask for a canary to be restarted. */
+    readonly needsNoRestart?: boolean;
   };
   readonly conditions: readonly string[];
   readonly harm?: Harm | undefined;
@@ -122,7 +124,7 @@ export interface Change {
 export type Noise = { readonly atMs: number; readonly forMs: number } & (
   | ({ readonly kind: 'failure' | 'canary trouble' | 'outage'; readonly service: string } & Effect)
   | { readonly kind: 'deployment' | 'scale-out' | 'scale-in'; readonly service: string }
-  | { readonly kind: 'election' | 'leader crash' | 'metrics gap' | 'freeze' }
+  | { readonly kind: 'election' | 'leader crash' | 'slow members' | 'metrics gap' | 'freeze' }
 );
 
 export interface Scenario {

@@ -137,6 +137,7 @@ export class FleetSimulation {
     const result = this.cluster.machine.releases.analysisResultOf(release);
     if (result?.clock !== this.cluster.nowMs || !isOpen(release) || !this.dice.chance(0.3)) return;
     const service = /no canary of prod\/(\w+) has started successfully/.exec(result.why)?.[1];
+    if (service && change.expected?.needsNoRestart) throw new Violation('progress', 'a needless restart', result.why);
     const isFailing = ({ id }: Program) =>
       result.canaries?.some(({ name, health }) => name.endsWith(id) && health === 'failing');
     const own = canaries.filter((each) => each.service.name === service);
@@ -208,6 +209,9 @@ export class FleetSimulation {
         break;
       case 'election':
         cluster.elect(noise.forMs);
+        break;
+      case 'slow members':
+        cluster.slowUntilMs = cluster.nowMs + noise.forMs;
         break;
       case 'freeze':
         cluster.freeze(noise.forMs);
