@@ -78,7 +78,7 @@ test('the server is published only in the bundle, in one format', () => {
 
 test('the client is published only in its bundles', () => {
   const unbundled = published().filter((file) => file.endsWith('.js') && !/^(?:bin|cjs|lib)\//.test(file));
-  expect(unbundled).toEqual(['cli/main.js', 'testing/reaper.js']);
+  expect(unbundled).toEqual(['base/system/reaper.js', 'cli/main.js']);
 });
 
 // Vite prints an error for each missing map.

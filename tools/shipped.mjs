@@ -37,7 +37,7 @@ export function shippedFiles() {
   const declarations = Object.values(manifest.exports)
     .flatMap((entry) => [entry.types, entry.require.types])
     .map((file) => path.posix.relative('dist', file));
-  const programs = ['bin/quorate.cjs', 'bin/reading-thread.js', 'bin/content-thread.js', 'testing/reaper.js'];
+  const programs = ['bin/quorate.cjs', 'bin/reading-thread.js', 'bin/content-thread.js', 'base/system/reaper.js'];
   return [
     ...withImports([...declarations, ...programs]),
     ...libraryModules(),

@@ -1,6 +1,6 @@
 /** The processes of one cluster, by member name. None of them outlives this process. */
 import { createWriteStream } from 'node:fs';
-import { killOnExit } from './cleanup.js';
+import { killOnExit } from '../base/system/leftovers.js';
 import { MemberProcess, type ProcessOptions } from './member-process.js';
 
 const keptCharacters = 65_536;

@@ -3,7 +3,7 @@ import { type ChildProcess, type SpawnOptions, spawn } from 'node:child_process'
 import { once } from 'node:events';
 import path from 'node:path';
 import { stripVTControlCharacters } from 'node:util';
-import { killOnExit } from '../../src/testing/cleanup.js';
+import { killOnExit } from '../../src/base/system/leftovers.js';
 import { downloadVariables } from '../../tools/download-variables.mjs';
 
 /** The grace period before a process is killed. */

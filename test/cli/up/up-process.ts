@@ -2,7 +2,7 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
-import { killOnExit } from '../../../src/testing/cleanup.js';
+import { killOnExit } from '../../../src/base/system/leftovers.js';
 import { until } from '../../support/until.js';
 
 const main = fileURLToPath(new URL('../../../dist/cli/main.js', import.meta.url));

@@ -2,7 +2,7 @@
 import type { ChildProcess } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { parse } from 'yaml';
-import { killOnExit } from '../../../../src/testing/cleanup.js';
+import { killOnExit } from '../../../../src/base/system/leftovers.js';
 import { freePort, until } from '../../../../src/testing/index.js';
 import type { Programs } from '../../../support/programs.js';
 

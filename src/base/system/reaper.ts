@@ -4,12 +4,12 @@
  */
 import { rm } from 'node:fs/promises';
 import { createInterface } from 'node:readline';
-import type { Leftovers } from './cleanup.js';
+import type { Leftover } from './leftovers.js';
 
 // A test runner may signal every process in its tree. This one has to be the last to exit.
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => {});
 
-let leftovers: Leftovers = { pids: [], directories: [] };
+let leftovers: Leftover[] = [];
 for await (const line of createInterface(process.stdin)) {
   try {
     leftovers = JSON.parse(line);
@@ -17,14 +17,13 @@ for await (const line of createInterface(process.stdin)) {
     // The parent was killed in the middle of a line.
   }
 }
-for (const pid of leftovers.pids) {
+for (const pid of leftovers.filter((each) => typeof each === 'number')) {
   try {
     process.kill(pid, 'SIGKILL');
   } catch {
     // The process has already exited.
   }
 }
+const directories = leftovers.filter((each) => typeof each === 'string');
 // Retries, because a dying process may still create a file or hold one open.
-await Promise.allSettled(
-  leftovers.directories.map((each) => rm(each, { recursive: true, force: true, maxRetries: 10 })),
-);
+await Promise.allSettled(directories.map((each) => rm(each, { recursive: true, force: true, maxRetries: 10 })));
