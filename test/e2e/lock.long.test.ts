@@ -76,6 +76,13 @@ it.each([
   expect(errors).toContain('(LOCK_LOST)');
 });
 
+it('takes the program and its children along when it is killed', async () => {
+  const command = running('killed', '--', 'sh', '-c', 'sleep 600 & echo $!; wait');
+  await until('the program runs', () => command.output !== '');
+  command.signal('SIGKILL');
+  await until('its child has ended', () => !isRunning(Number.parseInt(command.output, 10)));
+});
+
 it.each(['1ms', '2d'])('rejects --ttl %s as a usage error that gives the range', async (ttl) => {
   const { code, errors } = await quorate(cluster, 'lock', 'range', '--ttl', ttl, ...node(''));
   expect(errors).toMatch(/--ttl.* from 1s to 1d/);

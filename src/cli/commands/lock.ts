@@ -37,8 +37,8 @@ is released once the program and its child processes have ended, and the exit co
 else holds the lock for longer than --wait, the exit code is 4.
 
 If the lock is lost or cannot be renewed, the program receives SIGTERM, and SIGKILL when the TTL is over. The exit
-code is then 1. If this command is itself killed or suspended, the program keeps running, and only the token
-protects its writes.
+code is then 1. If this command is killed, so is the program. If it is suspended, the program keeps running, and
+only the token protects its writes.
 
 With authentication enabled, this command requires "key readwrite NAME/*". See docs/guides/locks.md.
 
@@ -75,6 +75,8 @@ async function runLocked(name: string, line: string[], options: Options, self: C
     const lock = await acquire(client, name, options, signals).finally(stopNotice);
     const environment = { ...terminal.environment, QUORATE_LOCK_TOKEN: String(lock.token) };
     program = new Program(file, arguments_, environment, killAfterMs);
+    // The lock would otherwise pass to the next holder while the program still runs.
+    program.killOnExit();
     void aborted(signals.ended).then(() => signals.handOver());
     throw new ProgramExit(await supervise(program, lock, () => report('lost', `lost lock ${name}; stopping ${file}`)));
   } finally {

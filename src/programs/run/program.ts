@@ -3,6 +3,7 @@
 import type { ChildProcess, SpawnOptions, StdioOptions } from 'node:child_process';
 import { constants } from 'node:os';
 import { programInput } from '../../base/system/hangup.js';
+import { forgetLeftover, noteLeftover } from '../../base/system/leftovers.js';
 import { platform, signalChild, spawnProgram } from '../../base/system/platform.js';
 import { ProcessTree } from '../../base/system/process-tree.js';
 import { CommandError } from '../../terminal/exit-codes.js';
@@ -63,6 +64,14 @@ export class Program {
 
   get running(): boolean {
     return !this.hasExited;
+  }
+
+  /** Kills the program's process group if this process ends first, even by SIGKILL. Windows does that by itself. */
+  killOnExit(): void {
+    const { pid } = this.child;
+    if (pid === undefined || !platform.hasSignals) return;
+    noteLeftover(-pid);
+    void this.ended.then(() => forgetLeftover(-pid));
   }
 
   signal(signal: NodeJS.Signals): void {
