@@ -145,3 +145,43 @@ it.each([
 ])('the new namespace %s is a typo of %s', (name, meant) => {
   expect(mistypedName(name, ['prod', 'prod-eu', 'payments', 'team-a', 'test', 'dev'])).toBe(meant);
 });
+
+describe('a rollback to a version whose layer has changed since', () => {
+  async function withChangedLayer() {
+    const { config } = await setUp();
+    await quorate('config put prod/base.json {"a":1}');
+    await config.put('prod/app.json', '{"b":1}', { contentType: 'application/json', layers: ['prod/base.json'] });
+    await quorate('config put prod/base.json {"a":2}');
+    return async () => JSON.parse((await config.get('prod/app.json'))?.text() ?? '');
+  }
+
+  it('fails if it would restore nothing, and names the layer', async () => {
+    const read = await withChangedLayer();
+    expect(await quorate('config rollback prod/app.json --to 1')).toMatchObject({
+      code: 4,
+      errors: expect.stringContaining('its layer prod/base.json is not rolled back'),
+    });
+    expect(await quorate('config rollback prod/base.json')).toMatchObject({ code: 0 });
+    expect(await read()).toEqual({ a: 1, b: 1 });
+    expect(await quorate('config rollback prod/app.json --to 1')).toMatchObject({ code: 0 });
+  });
+
+  it("restores the document's own values, and says that the result differs", async () => {
+    const read = await withChangedLayer();
+    expect(await quorate('config put prod/app.json {"b":2} --part own')).toMatchObject({ code: 0 });
+    expect(await quorate('config rollback prod/app.json --to 1')).toMatchObject({
+      code: 0,
+      errors: expect.stringContaining('the result can differ from version 1'),
+    });
+    expect(await read()).toEqual({ a: 2, b: 1 });
+  });
+});
+
+it('a rollback that an open release is in the way of names its own flag', async () => {
+  await setUp();
+  await quorate('config put prod/used off');
+  await quorate('config release prod/used maybe --manual');
+  const line = 'config rollback prod/used --to 1 --override incident';
+  expect(await quorate(line)).toMatchObject({ code: 4, errors: expect.stringContaining('--replace discards') });
+  expect(await quorate(`${line} --replace`)).toMatchObject({ code: 0 });
+});

@@ -1,6 +1,7 @@
 import { Argument, type Command } from 'commander';
 import { ownerWarning } from '../../../base/documents/provenance.js';
 import { recentRollbackText, repeatedRollback } from '../../../base/documents/recent-rollback.js';
+import { QuorateError } from '../../../base/errors.js';
 import { formatInstant, relateInstant } from '../../../base/text/instant.js';
 import { wallNow } from '../../../base/wall-clock.js';
 import type { UndoOptions, UndoPlan } from '../../../client/index.js';
@@ -85,7 +86,7 @@ function withPreview(
   const send = async (undo: UndoOptions, preview?: UndoPlan) => {
     // A duration would mean another time after the confirmation.
     const to = preview?.toMs === undefined ? options.to : new Date(preview.toMs);
-    const plan = await session.client.config.undo({ ...selection, to }, undo);
+    const plan = await session.client.config.undo({ ...selection, to }, undo).catch(withOwnFlag);
     if (!preview && plan.toMs !== undefined && !session.format)
       terminal.write(`back to ${formatInstant(plan.toMs)} (${relateInstant(plan.toMs, Date.now())}):\n`);
     return plan;
@@ -97,13 +98,27 @@ function withPreview(
   return runUndo(send, flags, session, terminal);
 }
 
+/** The member's advice is for `quorate undo`, whose --force is --replace here. */
+function withOwnFlag(error: unknown): never {
+  if (!(error instanceof QuorateError) || error.reason !== 'UNDO_CONFLICT') throw error;
+  throw new QuorateError(error.reason, error.message.replace('; --force ', '; --replace '), error.metadata);
+}
+
 /** Asks the planner what the rollback would do. If the cluster or the caller cannot, the history tells part of it. */
 async function risksOf(name: DocumentName, to: number, { client: { config }, connection: { timeoutMs } }: Session) {
   const again = 'Roll it back again?';
   const plan = await optionalRead(config.undo({ ...name, to }, { dryRun: true, timeoutMs }));
   if (plan?.steps.length) {
+    const own = plan.steps.find((step) => step.kind === 'document' && step.name === name.key);
+    // The document would be merged with its current layers again, and keep its value.
+    if (own?.action === 'none' && own.toVersion)
+      throw new QuorateError(
+        'UNDO_BLOCKED',
+        escapeControls(`cannot roll back ${name.namespace}/${name.key}: ${own.blocked}; roll back the layer instead`),
+      );
     const partly = splitsChange(plan) ? 'Roll back only this document?' : undefined;
-    return { warnings: plan.warnings, question: plan.steps.some((step) => step.recentRollback) ? again : partly };
+    const warnings = [...plan.warnings, ...(own?.warnings ?? [])];
+    return { warnings, question: plan.steps.some((step) => step.recentRollback) ? again : partly };
   }
   const stable = await stableVersion(config, name);
   const recent = stable && recentRollbackText(stable, wallNow());
@@ -132,7 +147,8 @@ async function toVersion(
     () =>
       `${name.namespace}/${name.key}: version ${published.version} with the content of version ${version}${mergedText(name, published.merged)}`,
   );
-  if (published.directory) terminal.writeError(`warning: ${escapeControls(ownerWarning(published.directory))}`);
+  const owner = published.directory && ownerWarning(published.directory);
+  if (owner && !warnings.includes(owner)) terminal.writeError(`warning: ${escapeControls(owner)}`);
   printMergeWarnings(published.merged, terminal);
   reportAdoption(published.uptake, format, terminal);
 }
