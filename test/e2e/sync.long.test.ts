@@ -77,6 +77,18 @@ it('recreates and locks a directory that is deleted while it runs', async () => 
   await prints(begin('config', 'sync', 'prod/gone', 'gone', '--once'), 'already syncing');
 });
 
+it('removes the last file if its document was deleted while the sync was stopped, but not if it is unknown', async () => {
+  const once = (name: string) => quorate(cluster, 'config', 'sync', `prod/${name}`, name, '--once');
+  for (const name of ['revoked', 'purged']) {
+    await config.put(`prod/${name}/a`, 'key');
+    expect((await once(name)).code).toBe(0);
+    await config.delete(`prod/${name}/a`);
+  }
+  expect((await quorate(cluster, 'config', 'purge', 'prod/purged/', '--yes')).code).toBe(0);
+  expect([(await once('revoked')).code, read('revoked/a')]).toEqual([0, undefined]);
+  expect([(await once('purged')).code, read('purged/a')]).toEqual([3, 'key']);
+});
+
 it('explains that a file name is not a prefix', async () => {
   await prints(begin('config', 'sync', 'prod/web/nginx.conf', 'single', '--once'), 'specify a prefix, not a document');
 });

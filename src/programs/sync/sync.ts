@@ -24,6 +24,7 @@ import { staleMsOf } from '../../client/watch/stalls.js';
 import { CommandError, CommandExit } from '../../terminal/exit-codes.js';
 import { counted } from '../../terminal/output/table.js';
 import { SyncCache } from './cache.js';
+import { wasDeleted } from './deletion.js';
 import type { SyncDirectory } from './directory.js';
 import { type Hook, runHook } from './hook.js';
 import { Rejection } from './rejection.js';
@@ -302,20 +303,31 @@ export class Sync {
     if (event.kind === 'snapshot') this.keepLost(event.items);
     const isFullState = event.kind === 'snapshot' || this.foundNothing !== undefined;
     this.foundNothing = undefined;
-    if (isFullState && event.items.length === 0) {
-      // A mistyped prefix or a new, empty cluster must not wipe the files.
-      const { scope } = this.options;
-      const hint = 'prefix' in scope && /\.\w+\/$/.test(scope.prefix) ? ': specify a prefix, not a document' : '';
-      const error = new CommandError(`no documents found at ${scopeName(scope)}${hint}`, CommandExit.NOT_FOUND);
-      this.foundNothing = error;
-      this.options.report('trouble', this.withFallback(error));
-      this.source.acknowledge(event.revision);
-      this.fallBack(error);
-      return;
-    }
-    this.isUnconfirmed = false;
+    if (isFullState && event.items.length === 0) void this.onEmpty(event.revision);
     // Snapshots and conflated events do not show which changes were published together, so they are applied as a unit.
-    const changes = isFullState ? changesTo(this.known, event.items) : publicationsOf(event.items);
+    else this.receive(isFullState ? changesTo(this.known, event.items) : publicationsOf(event.items));
+  }
+
+  /** A mistyped prefix or a new, empty cluster must not wipe the files, but a deletion that the sync has missed must. */
+  private async onEmpty(revision: number): Promise<void> {
+    const { scope } = this.options;
+    const hint = 'prefix' in scope && /\.\w+\/$/.test(scope.prefix) ? ': specify a prefix, not a document' : '';
+    const error = new CommandError(`no documents found at ${scopeName(scope)}${hint}`, CommandExit.NOT_FOUND);
+    this.foundNothing = error;
+    const [sample] = this.known.values();
+    const isDeletion = sample !== undefined && (await wasDeleted(this.connection, sample));
+    if (this.foundNothing !== error || this.stopping.signal.aborted) return;
+    if (isDeletion) {
+      this.foundNothing = undefined;
+      return this.receive(changesTo(this.known, []));
+    }
+    this.options.report('trouble', this.withFallback(error));
+    this.source.acknowledge(revision);
+    this.fallBack(error);
+  }
+
+  private receive(changes: readonly ReadonlyMap<string, ConfigDocument | undefined>[]): void {
+    this.isUnconfirmed = false;
     const publication = new Map(changes.flatMap((each) => [...each]));
     for (const [key, document] of publication) {
       if (document) this.known.set(key, document);
