@@ -38,6 +38,5 @@ function notChecked(check: Finding['check'], error: unknown, isStrict: boolean):
   if (!(error instanceof QuorateError)) throw error;
   const warning = (advice: string) => [finding(check, 'cluster', 'warning', `not checked: ${error.message}`, advice)];
   if (isDenial(error.reason)) return isStrict ? warning('run this as an administrator, such as with --user root') : [];
-  if (error.reason === 'LEVEL_NOT_KNOWN') return warning('run "quorate cluster upgrade"');
   return warning('try again with a longer --timeout');
 }

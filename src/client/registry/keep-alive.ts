@@ -16,7 +16,7 @@ import type { DuplexStream } from '../connection/transport.js';
 import { type Failure, isDenied } from '../errors.js';
 import type { InstanceRef } from './instance.js';
 
-/** What a lease is for, and who hears of its fate. Without `instance` or `lock`, only the lease is checked. */
+/** The registration or lock that holds a lease. Without `instance` or `lock`, only the lease is checked. */
 export interface LeaseOwner {
   /** The instance that the lease must keep registered. */
   readonly instance?: InstanceRef | undefined;
