@@ -68,6 +68,14 @@ it('edit asks about YAML that does not parse', async () => {
   expect([code, await config.get('prod/a.yaml')]).toEqual([1, undefined]);
 });
 
+it('edit rejects text that is not UTF-8, with advice that needs no option', async () => {
+  await setUp();
+  save('latin', Buffer.from('a=caf\xe9', 'latin1'));
+  const { code, errors } = await quorate('config edit prod/a.properties', { environment: { EDITOR: 'cp latin' } });
+  rmSync(path.dirname(/saved in (.+)/.exec(errors)?.[1] ?? 'none/draft'), { recursive: true });
+  expect([code, errors]).toEqual([4, expect.stringContaining('save it as UTF-8')]);
+});
+
 describe('edit of JSON with comments', () => {
   const withPort = (port: string) => `{\n  // The port.\n  "port": ${port},\n  "url": "http://a",\n}`;
   async function edit(stored: string, edited: string, { typed = [] as string[], checkForm = false } = {}) {

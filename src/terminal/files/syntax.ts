@@ -89,6 +89,11 @@ export function encodingProblem({ name, bytes, contentType }: Value): string | u
   return `the value is UTF-8, but its content type says charset=${charset}; change that with --content-type`;
 }
 
+/** Rewrites a problem's advice for a command that has no --encoding. */
+export function withoutEncodingOption(problem: string): string {
+  return problem.replace('--encoding converts it', 'save it as UTF-8');
+}
+
 /** Describes the problems with the value's encoding and syntax. */
 export async function valueProblems(value: Value, mayQuote: boolean): Promise<string[]> {
   return [encodingProblem(value), await syntaxProblem(value, mayQuote)].filter((problem) => problem !== undefined);

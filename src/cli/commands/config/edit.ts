@@ -12,7 +12,14 @@ import { runInForeground } from '../../../programs/run/foreground.js';
 import { callCommand } from '../../../terminal/call.js';
 import { CommandError } from '../../../terminal/exit-codes.js';
 import { withoutEditorArtifacts } from '../../../terminal/files/saved-text.js';
-import { formatToCheck, isBlank, likelyMistakes, syntaxProblem, type Value } from '../../../terminal/files/syntax.js';
+import {
+  formatToCheck,
+  isBlank,
+  likelyMistakes,
+  syntaxProblem,
+  type Value,
+  withoutEncodingOption,
+} from '../../../terminal/files/syntax.js';
 import { problemsOf } from '../../../terminal/files/value-check.js';
 import { editableContent } from '../../../terminal/folder/editable-content.js';
 import { difference, diffText } from '../../../terminal/output/diff-text.js';
@@ -165,7 +172,7 @@ async function publish(
   const edited = { name: title, contentType, bytes: value, secret: before?.secret, isOwn: Boolean(before?.layers) };
   const fatal = (await problemsOf({ ...edited, replaced }, false)).find(({ isFatal }) => isFatal);
   if (fatal && isBlank(value)) terminal.writeError(`warning: ${fatal.text}`);
-  if (fatal) risks.block(fatal.text);
+  if (fatal) risks.block(withoutEncodingOption(fatal.text));
   if (!before) await risks.checkNamespaces([name.namespace]);
   await risks.confirm('Publish it anyway?', options);
   const comment = options.comment ?? (await session.askAboutCluster('Comment (Enter to publish, Ctrl-C to cancel): '));

@@ -12,6 +12,7 @@ import {
   likelyMistakes,
   syntaxProblem,
   valueProblems,
+  withoutEncodingOption,
 } from '../../../terminal/files/syntax.js';
 import { namespaceOf } from '../kinds/names.js';
 import { namespaceKind } from '../kinds/namespace.js';
@@ -64,9 +65,7 @@ async function checkSyntax(context: DocumentContext, { name, current, desired }:
   for (const problem of await valueProblems(value, !secret)) {
     if (problem === excused) continue;
     const location = declared.file ? { file: declared.file.path, line: lineIn(problem) } : declared.location();
-    const message = problem
-      .replace('--encoding converts it', 'save it as UTF-8')
-      .replace('--content-type', '"contentType"');
+    const message = withoutEncodingOption(problem).replace('--content-type', '"contentType"');
     problems.add(location, `${name}: ${message}; the option "verbatim" would publish it as it is`);
   }
 }
