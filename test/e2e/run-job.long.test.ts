@@ -36,7 +36,7 @@ it('needs either a service with a port, or a job with configuration', async () =
   for (const [flags, message] of Object.entries({
     '--port 1': "required option '--service",
     '--service web': "required option '--port",
-    '--job report': '--job requires --sync or --env',
+    '--job report': '--job requires --sync, --env or --xds',
     '--job report --env prod --restart': 'cannot be used with',
   }))
     expect(await quorate('run', ...flags.split(' '), 'true')).toEqual({

@@ -43,11 +43,10 @@ interface Options extends InstanceOptions, ConfigurationOptions {
   readonly drainWait?: number;
   readonly stopSignal?: NodeJS.Signals;
   readonly stopTimeout: number;
-  readonly xds?: boolean;
 }
 
 const instanceOnly = [
-  ...['service', 'port', 'address', 'id', 'portName', 'weight', 'ttl', 'drainWait', 'check', 'xds'],
+  ...['service', 'port', 'address', 'id', 'portName', 'weight', 'ttl', 'drainWait', 'check'],
   ...['reload', 'reloadSignal', 'restart'],
 ];
 
@@ -207,8 +206,8 @@ async function run(file: string, arguments_: string[], options: Options, self: C
   signals.ended.addEventListener('abort', () => end());
   try {
     if (token) credentials = await token.start(credentials, onTrouble);
-    const node = instance && { id: `${instance.service}.${instance.namespace}:${instance.id}`, zone: instance.zone };
-    xdsVariables = node && (await relay?.start(node, token?.secret));
+    const id = instance ? `${instance.service}.${instance.namespace}:${instance.id}` : String(job);
+    xdsVariables = await relay?.start({ id, zone: instance?.zone ?? zone }, token?.secret);
     await configuration.load(signals.ended, options.startupTimeout ?? (instance ? undefined : jobStartupMs));
     if (signals.ended.aborted) throw new ProgramExit(shellExitCode(null, signals.terminationSignal ?? null));
     program = new Supervisor(start, signals.ended);

@@ -10,6 +10,7 @@ import { type VariableOptions, variableOptions } from './variables.js';
 
 export interface ConfigurationOptions extends VariableOptions, ReferenceOptions {
   readonly job?: string;
+  readonly xds?: boolean;
   readonly sync?: DocumentName;
   readonly syncDir?: string;
   readonly syncMode?: number;
@@ -74,7 +75,7 @@ export function checkConfigurationOptions(options: ConfigurationOptions): void {
     ['--reload', options.reload, '--sync', sync],
     ['--reload-signal', options.reloadSignal, '--sync', sync],
     [options.restart ? '--restart' : '--no-restart', options.restart, '--sync or --env', sync ?? env],
-    ['--job', options.job, '--sync or --env', sync ?? env],
+    ['--job', options.job, '--sync, --env or --xds', sync ?? env ?? options.xds],
     ['--expand', options.expand, '--env', env],
     ['--allow-env', options.allowEnv, '--env', env],
   ] as const;

@@ -142,3 +142,17 @@ it('drains and fails over under quorate run, with authentication and TLS', async
   await calls.checkReplacement(['a']);
   await calls.checkFailover();
 });
+
+it('calls from a program that registers no service, under quorate run --job', async () => {
+  const cluster = await startCluster(false);
+  const calls = await startCalling(cluster, cluster.client(), (port) => {
+    const line = ['--job', 'caller', '--', 'env', `PORT=${port}`, process.execPath, program];
+    const running = start(cluster, 'run', '--xds', ...line);
+    onTestFailed(() => console.error(running.errors));
+    onTestFinished(async () => {
+      running.signal('SIGTERM');
+      await running.ended();
+    });
+  });
+  await calls.checkReplacement(['a']);
+});
