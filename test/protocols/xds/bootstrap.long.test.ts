@@ -90,6 +90,16 @@ it('needs no name for a cluster of one member', async () => {
   expect(await quorate(other, 'xds', 'bootstrap')).toMatchObject({ code: 0, output, errors: '' });
 });
 
+it('writes no list of one address because the other members are down', async () => {
+  const other = await TestCluster.prepare({ members: 2, xds: true });
+  onTestFinished(() => other.stop());
+  other.boot('n1');
+  const client = other.pinned('n1');
+  await until('n1 responds', () => client.cluster.status().catch(() => undefined));
+  const errors = expect.stringContaining('n2 did not respond');
+  expect(await quorate(other, 'xds', 'bootstrap', '--client', 'python')).toMatchObject({ code: 4, errors });
+});
+
 it('does not conclude that xDS is off while a member is down', async () => {
   const other = await TestCluster.prepare({ members: 2 });
   onTestFinished(() => other.stop());

@@ -73,7 +73,13 @@ async function serverUri(
   const { addresses, advertised, unreachable } = await findXdsServers(settings, settings.timeoutMs);
   if (advertised) return uriOf(advertised);
   const [first = ''] = addresses;
-  if (addresses.length === 1 && unreachable.length === 0) return uriOf(first);
+  if (addresses.length === 1) {
+    if (unreachable.length === 0) return uriOf(first);
+    throw new CommandError(
+      `a client with this file would not fail over, because ${unreachable.join(', ')} did not respond: try again later. To depend on one member, pass --server ${first}`,
+      CommandExit.PRECONDITION,
+    );
+  }
   // A client verifies the certificate against its target's name, and no certificate matches a list of addresses.
   const shared = tls ? undefined : sharedUriOf(addresses, client);
   if (!shared) {
