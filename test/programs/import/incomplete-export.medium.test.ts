@@ -62,6 +62,12 @@ it.each([
   });
 });
 
+it('imports an app that exists in only one environment with the --skip that it names', async () => {
+  save('export.zip', zipOf(without(/shop.DEV/)));
+  expect((await quorate(apollo)).errors).toContain('--skip it');
+  expect(await quorate(`${apollo} --skip 'dev/shop/*'`)).toMatchObject({ code: 0 });
+});
+
 it('does not miss a part that --skip excludes entirely', async () => {
   save('export.zip', zipOf(without(/\+eu/)));
   const line = `${apollo} --rename '^pro/=prod/'`;

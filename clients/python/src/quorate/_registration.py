@@ -205,7 +205,8 @@ class Registration:
                 self._has_warned_of_port = True
                 log.warning(
                     "%s stays STARTING, because port %d of %s refuses connections; make the server listen there, or "
-                    "set QUORATE_ADDRESS and PORT to where it does. If that port is forwarded, set QUORATE_LISTEN",
+                    "set QUORATE_ADDRESS and PORT to where it does. If that port is forwarded, "
+                    "set QUORATE_LISTEN to HOST:PORT",
                     self._name,
                     port,
                     host,

@@ -26,7 +26,10 @@ function missingApps(paths: readonly string[]): Gap[] {
   return [...new Set(clusters.map(({ environment }) => environment))]
     .flatMap((environment) => apps.map((app) => `${environment}/${app}`))
     .filter((name) => !present.has(name))
-    .map((name) => ({ name: `${name}/*`, missing: 'all clusters of the app in this environment' }));
+    .map((name) => ({
+      name: `${name}/*`,
+      missing: 'all clusters of the app in this environment; if it has none there, --skip it',
+    }));
 }
 
 function missingClusters(paths: readonly string[]): Gap[] {
