@@ -36,7 +36,7 @@ export function forgetLeftover(leftover: Leftover): void {
 
 function updateReaper(): void {
   reaper ??= startReaper();
-  reaper.write(`${JSON.stringify([...leftovers])}\n`);
+  reaper.write(`${JSON.stringify([...leftovers] satisfies Leftover[])}\n`);
   clearTimeout(idleTimer);
   if (leftovers.size > 0) return;
   idleTimer = setTimeout(() => {
