@@ -77,8 +77,11 @@ it.each([
 });
 
 it('takes the program and its children along when it is killed', async () => {
-  const command = running('killed', '--', 'sh', '-c', 'sleep 600 & echo $!; wait');
+  const command = running('killed', '--', 'sh', '-c', 'trap "echo signaled" USR2; sleep 600 & echo $!; wait; wait');
   await until('the program runs', () => command.output !== '');
+  // The program can print before the command has finished starting it. A forwarded signal shows that it has.
+  command.signal('SIGUSR2');
+  await until('the command forwards signals', () => command.output.includes('signaled'));
   command.signal('SIGKILL');
   await until('its child has ended', () => !isRunning(Number.parseInt(command.output, 10)));
 });
