@@ -96,7 +96,9 @@ describe('a large snapshot of a running database', () => {
   it('is complete even if the write-ahead log was truncated', async () => {
     const { directory, level, memory } = await filled();
     for (const each of [level, memory]) await write(each, batchAt(batches + 1, 10));
-    for (const log of await filesIn(directory, '.log')) await truncate(log);
+    // LevelDB deletes the previous log in the background, once it has written that to a table.
+    for (const log of await filesIn(directory, '.log'))
+      await truncate(log).catch((error) => expect(error.code).toBe('ENOENT'));
     expect(await hashOf(await level.openSnapshot())).toBe(await hashOf(await memory.openSnapshot()));
   });
 
