@@ -6,7 +6,8 @@ const stopSignals = ['SIGTERM', 'SIGINT', 'SIGUSR2'] as const;
 const repeatMs = 2_000;
 
 /**
- * Calls `stop` at the first stop signal, and then exits. A later signal aborts the argument of `stop`.
+ * Calls `stop` at the first stop signal, and then exits. A later signal aborts the argument of `stop`, except under PM2:
+ * `pm2-runtime` repeats the signal once no worker has been online for a few seconds, and has its own `kill_timeout`.
  * @returns a function that restores the signals' usual effect, unless one has arrived
  */
 export function exitOnSignal(stop: (hurry: AbortSignal) => Promise<void>): () => void {
@@ -16,7 +17,7 @@ export function exitOnSignal(stop: (hurry: AbortSignal) => Promise<void>): () =>
     if (firstAt === undefined) {
       firstAt = performance.now();
       void stop(hurry.signal).then(() => process.exit());
-    } else if (performance.now() - firstAt >= repeatMs) hurry.abort();
+    } else if (performance.now() - firstAt >= repeatMs && !isUnderPm2()) hurry.abort();
   };
   for (const signal of stopSignals) process.on(signal, onSignal);
   return () => {
@@ -26,5 +27,9 @@ export function exitOnSignal(stop: (hurry: AbortSignal) => Promise<void>): () =>
 
 /** Ends PM2's `wait_ready`. Other parents, such as test runners, may fail on a message that they do not expect. */
 export function reportReady(): void {
-  if (process.env.pm_id !== undefined && process.connected) process.send?.('ready');
+  if (isUnderPm2() && process.connected) process.send?.('ready');
+}
+
+function isUnderPm2(): boolean {
+  return process.env.pm_id !== undefined;
 }

@@ -120,7 +120,7 @@ export class Service {
   /**
    * Makes a `node:http`, `node:https` or grpc-js server listen, counts its requests, and does what `start` does. On
    * SIGTERM, SIGINT or SIGUSR2, it calls `stop`, which closes the server, and then exits the process. A second signal,
-   * 2 s or more later, skips the waits.
+   * 2 s or more later, skips the waits, except under PM2.
    * @throws the server's error if it cannot listen, or QuorateError if the cluster rejects the instance
    */
   async serve(server: HttpServer | GrpcServer, options?: ServeOptions): Promise<void> {
