@@ -15,13 +15,13 @@ interface Observation {
   readonly consumer: ExaminedConsumer;
   /** Changes whenever one of its instances registers or changes its condition. */
   readonly fingerprint: string;
-  /** Undefined if it may have been there before the first round. */
+  /** When the consumer was first listed. Undefined if no earlier list was reliable. */
   readonly joinedAt: number | undefined;
   /** Since when it has had its version, has been running with it, and has been failing. */
   readonly versionSince: number;
   readonly runningSince: number | undefined;
   readonly failingSince: number | undefined;
-  /** False if it may have had its version before `versionSince`. */
+  /** False if the consumer may have had its version before `versionSince`. */
   readonly isVersionExact: boolean;
   /** Its longest run with this version. */
   readonly longestMs: number;
@@ -51,7 +51,7 @@ interface Before {
   readonly normal: CallCounts;
 }
 
-/** What a round knows about its consumer list. */
+/** The completeness of the consumer list in one analysis round. */
 export interface Listing extends Pick<ConsumerList, 'knownRanks'> {
   /** False if running consumers may be missing. */
   readonly isReliable: boolean;
