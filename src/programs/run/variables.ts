@@ -29,6 +29,9 @@ interface Entry {
 /** A reference in braces, or an upper-case one that starts a word, so that most passwords and hashes do not match. */
 const reference = /\$\{[A-Za-z_]|(?<![\w$])\$[A-Z_][A-Z\d_]+\b/;
 
+/** Captures the name in a reference that is not escaped. A bare name in lower case is more likely nginx's or a template's. */
+const referencedName = /(?<![$\\])\$(?:\{([A-Za-z_]\w*)|([A-Z_][A-Z\d_]+)\b)/g;
+
 /** The longest `NAME=value` that Linux allows in a process environment (MAX_ARG_STRLEN). */
 const maxVariableBytes = 128 * 1024 - 1;
 
@@ -67,6 +70,7 @@ export function variablesOf(
   warn?: (message: string) => void,
 ): Record<string, string> {
   const found = new Map<string, { readonly origin: string; readonly value: string }>();
+  const expanded = new Map<ConfigDocument, readonly Entry[]>();
   for (const document of documents) {
     if ('key' in scope ? document.key !== scope.key : !document.key.startsWith(scope.prefix)) continue;
     checkHasValue(document);
@@ -76,7 +80,7 @@ export function variablesOf(
     const entries: readonly Entry[] = isExpanded
       ? entriesOf(document, format, text)
       : [{ key: document.key.slice('prefix' in scope ? scope.prefix.length : 0), value: bareLine(text) }];
-    if (isExpanded && warn) warnOfReferences(document, entries, warn);
+    if (isExpanded) expanded.set(document, entries);
     for (const { key, value } of entries) {
       const name = (isExpanded && format === 'env' ? key : key.toUpperCase()).replace(/\W|^(?=\d|$)/g, '_');
       const origin = isExpanded ? `${JSON.stringify(truncate(key))} in ${document.name}` : document.name;
@@ -89,6 +93,10 @@ export function variablesOf(
         throw invalid(document, `${origin} sets ${name}, which controls the program: remove it, or use --allow-env`);
       found.set(name, { origin, value });
     }
+  }
+  for (const [document, entries] of expanded) {
+    if (formatOf(document) === 'env') rejectReferences(document, entries, (name) => found.has(name));
+    if (warn) warnOfReferences(document, entries, warn);
   }
   return Object.fromEntries([...found].map(([name, { value }]) => [name, value]));
 }
@@ -133,6 +141,22 @@ function entriesOf(document: ConfigDocument, format: Format, text: string): Entr
 function* leavesOf(node: Node, path: string): Generator<Entry> {
   if (isScalar(node)) yield { key: path.slice(1), value: isNull(node) ? '' : node.text };
   else for (const [key, child] of childrenOf(node)) yield* leavesOf(child, `${path}.${key}`);
+}
+
+/**
+ * A reference to a variable that the documents set was meant to be interpolated. Any other may be for the program to
+ * resolve, as `${PID}` is in Spring's log patterns.
+ */
+function rejectReferences(document: ConfigDocument, entries: readonly Entry[], isSet: (name: string) => boolean): void {
+  const usesVariable = ({ value, isLiteral }: Entry): boolean =>
+    !isLiteral && [...value.matchAll(referencedName)].some(([, braced, bare]) => isSet(braced ?? bare ?? ''));
+  const keys = entries.filter(usesVariable).map(({ key }) => key);
+  if (keys.length === 0) return;
+  throw invalid(
+    document,
+    `${document.name} uses variables in ${truncate(keys.join(', '))}, but --expand does not interpolate: ` +
+      'write out the values, or use single quotes to keep them as they are',
+  );
 }
 
 /** Names only the keys, because the values may be secret. */

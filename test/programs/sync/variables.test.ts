@@ -77,6 +77,33 @@ it('accepts an unsafe variable that is explicitly allowed', () => {
   expect(expand({ 'a.env': 'NODE_OPTIONS=-v' }, ['NODE_OPTIONS'])).toEqual({ NODE_OPTIONS: '-v' });
 });
 
+it.each([
+  `APP_NAME=hunter2\nMAIL_FROM="\${APP_NAME}"`,
+  `MAIL_FROM=\${MAIL_FROM:-hunter2}`,
+  'MAIL_FROM=web@$MAIL_DOMAIN',
+  'HOST=hunter2\nMAIL_FROM=web@$HOST',
+  'HOST=hunter2\nMAIL_FROM=web$HOST',
+  `host=hunter2\nMAIL_FROM=web@\${host}`,
+  'MAIL_FROM=hunter2\nMAIL_FROM="$MAIL_FROM, b"',
+])('rejects %j, which relies on interpolation, without quoting a value', (text) => {
+  const values = { '.env': text, 'mail/domain': 'hunter2' };
+  expect(() => expand(values)).toThrow(/MAIL_FROM.*does not interpolate.*single quotes/);
+  expect(() => expand(values)).not.toThrow(/hunter2|APP_NAME/);
+});
+
+it.each([
+  `'\${HOST}'`,
+  `$\${HOST}`,
+  '\\$HOST',
+  `%d \${PID:- } \${level}`,
+  '$remote_addr $host',
+  '$2b$10$ABC',
+  'pa$$HOST',
+  'x$HOSTS',
+])('passes on %s, which may be meant literally', (value) => {
+  expect(expand({ '.env': `HOST=db\nhost=db\nA=${value}` }).A).toBe(value.replaceAll("'", ''));
+});
+
 it('warns about the references that it passes on literally, without their values', () => {
   const name = `\${APP_NAME}`;
   const documents = documentsOf({
