@@ -35,13 +35,31 @@ it.each(['\r', '\r\n'])('a schema that was saved with the line ending %j is prin
     expect(JSON.parse((await quorate('config schema get prod/mac.json', options)).output)).toEqual({ type: 'object' });
 });
 
-it('storing a secret warns about older plain-text versions and a trailing newline', async () => {
+it('storing a secret warns about older plain-text versions', async () => {
   const { command } = await startMember();
   const seal = async (value: string) => (await command('config put prod/a --secret -', value)).errors;
   await command('config put prod/a oops');
   expect(await seal('x')).toContain('config redact prod/a --version 1');
-  expect(await seal('x\r\n')).toContain('trailing newline');
-  expect(await seal('a key\nof two lines\n')).toBe('');
+  expect(await seal('y')).toBe('');
+});
+
+it('a secret of one line loses the newline that echo adds, unless it is meant', async () => {
+  const { command } = await startMember();
+  const stored = async (args: string, input: string) => {
+    const { errors } = await command(`config put prod/a ${args} -`, input);
+    return [(await command('config get prod/a')).output, errors];
+  };
+  const note = "note: this removes the secret's final newline; --unchecked keeps it";
+  expect(await stored('--secret', 'first\n')).toEqual(['first', note]);
+  expect(await stored('', 'second\r\n')).toEqual(['second', note]);
+  expect(await stored('', 'a key\nof two lines\n')).toEqual(['a key\nof two lines\n', '']);
+  expect(await stored('', 'third\n')).toEqual(['third', note]);
+  expect(await stored('', '\x01binary\n')).toEqual(['\x01binary\n', '']);
+  expect(await stored('--unchecked', 'signing key\n')).toEqual(['signing key\n', '']);
+  expect(await stored('', 'next key\n')).toEqual(['next key\n', expect.stringMatching(/^warning: .*printf/)]);
+  expect(await stored('', 'last key')).toEqual(['last key', '']);
+  await command('config put prod/plain -', 'text\n');
+  expect((await command('config get prod/plain')).output).toBe('text\n');
 });
 
 it.each([

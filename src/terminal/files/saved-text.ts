@@ -41,6 +41,12 @@ export function bareLine(text: string): string {
   return /^([^\r\n]*)\r?\n$/.exec(text)?.[1] ?? text;
 }
 
+/** Applies `bareLine` to UTF-8 text without a byte order mark. Anything else is returned unchanged. */
+export function withoutFinalNewline(saved: Uint8Array): Uint8Array {
+  const text = bomEncoding(saved) ? undefined : textIn(saved);
+  return text === undefined ? saved : Buffer.from(bareLine(text));
+}
+
 /** Returns every value that an editor could have saved as these bytes. */
 export function possibleOriginals(saved: Uint8Array): Uint8Array[] {
   const text = textIn(saved);

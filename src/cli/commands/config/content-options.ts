@@ -7,7 +7,7 @@ import type { ConfigClient, ConfigDocument, PublishChange } from '../../../clien
 import { fullName } from '../../../core/model/config-keys.js';
 import { CommandError, CommandExit } from '../../../terminal/exit-codes.js';
 import { encodingOption } from '../../../terminal/files/encoding-option.js';
-import { conversionsOf, withoutByteOrderMark } from '../../../terminal/files/saved-text.js';
+import { conversionsOf, withoutByteOrderMark, withoutFinalNewline } from '../../../terminal/files/saved-text.js';
 import { isBinaryType } from '../../../terminal/files/syntax.js';
 import { checkValues, type NewValue, strictOption, uncheckedOption } from '../../../terminal/files/value-check.js';
 import { type DocumentName, filePath } from '../../../terminal/parse.js';
@@ -72,8 +72,6 @@ export async function givenContent(
   const put = converter?.toUtf8(file ?? 'the value', given, encoding) ?? given;
   if (converter?.isAlsoUtf8(given, encoding))
     terminal.writeError(`warning: the value is also valid UTF-8; if it is not ${encoding}, omit --encoding`);
-  if (secret && /^[^\n]+\n$/.test(Buffer.from(put).toString()))
-    terminal.writeError('warning: the trailing newline is part of the secret; echo adds one, printf does not');
   return { put, secret, contentType, part, strict, unchecked, isLiteral: isLiteral(value) };
 }
 
@@ -108,8 +106,9 @@ export async function checkedChange(
     isLiteral,
     isOwn: content.part === 'own' && stable?.layers !== undefined,
   };
-  const put = unchecked ? given.bytes : await converted(given);
-  for (const conversion of conversionsOf(given.bytes, put)) terminal.writeError(`note: this ${conversion}`);
+  const text = unchecked ? given.bytes : await converted(given);
+  for (const conversion of conversionsOf(given.bytes, text)) terminal.writeError(`note: this ${conversion}`);
+  const put = unchecked ? text : await bareSecret({ ...given, bytes: text }, terminal);
   const clearsOwnValues = content.part === 'own' && isLiteral && put.length === 0;
   if (!clearsOwnValues) await checkValues([{ ...given, bytes: put }], { strict, unchecked }, terminal);
   if (!stable) await risks?.checkNamespaces([name.namespace]);
@@ -122,6 +121,21 @@ async function converted({ bytes, contentType, replaced }: NewValue): Promise<Ui
   if (!mark || isBinaryType(contentType)) return bytes;
   const before = await replaced();
   return typeof before === 'object' && bomEncoding(before.bytes) === mark ? bytes : withoutByteOrderMark(bytes);
+}
+
+/** Removes the newline that `echo` or an editor adds to a secret of one line, unless the stable version has one too. */
+async function bareSecret(value: NewValue, terminal: Terminal): Promise<Uint8Array> {
+  const { bytes, contentType, secret, isLiteral, replaced } = value;
+  const bare = secret && !isLiteral && !isBinaryType(contentType) ? withoutFinalNewline(bytes) : bytes;
+  if (bare.length === bytes.length || bare.length === 0) return bytes;
+  const before = await replaced();
+  const isKept = typeof before === 'object' && withoutFinalNewline(before.bytes).length < before.bytes.length;
+  terminal.writeError(
+    isKept
+      ? 'warning: the final newline stays part of the secret, as in its stable version; echo adds one, printf does not'
+      : "note: this removes the secret's final newline; --unchecked keeps it",
+  );
+  return isKept ? bytes : bare;
 }
 
 /** Returns true if the value is an argument, and does not come from a file or a pipe. */
