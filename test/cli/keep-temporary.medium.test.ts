@@ -60,6 +60,13 @@ it('stops only the first edit, which cancels the revert', async () => {
     expect((await site.quorate(`config put prod/level ${line}`)).code).toBe(0);
 });
 
+it('no longer announces a revert that an edit has canceled', async () => {
+  const listing = async () => (await site.quorate('config proposals')).output;
+  expect(await listing()).not.toContain('revert');
+  await site.quorate('config put prod/level warn --keep-temporary');
+  expect(await listing()).toContain('TEMPORARY (revert canceled)');
+});
+
 it.each(['config rollback prod/level', 'config rollback prod/level --to 1', 'config put prod/other 1'])(
   'does not stop "%s"',
   async (line) => expect(await site.quorate(line)).toMatchObject({ code: 0 }),

@@ -58,6 +58,13 @@ describe('token revoke', () => {
     return { ...member, ci, deploy: config, id, state, line: `token revoke deploy --for ${ci.name}` };
   }
 
+  it('does not promise a revert that an edit has canceled', async () => {
+    const { cli, deploy, line, config } = await scheduled();
+    await deploy.proposals.propose(change('prod/motd'), { until: '+1h' });
+    await config.put('prod/motd', 'edited');
+    expect((await cli(line)).errors).toContain('for prod/motd is published, and will not be reverted');
+  });
+
   it("lists the token's proposals and releases on standard error, and keeps them", async () => {
     const { cli, ci, deploy, id, state, line, as, users, endAll, config } = await scheduled();
     await config.put('prod/limit', '1');

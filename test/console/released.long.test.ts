@@ -211,6 +211,7 @@ describeInBrowser('configuration management in the console', (visit) => {
     await page.getByLabel('Keep the temporary change').check();
     await press(page, 'Publish version 3');
     await sees(page, 'Version 3, published');
+    await sees(page, 'is published, and will not be reverted');
 
     const other = await open('/config/prod/withdrawn');
     await review(other, 'warn');

@@ -14,9 +14,13 @@ interface Proposal {
   readonly changes: readonly (Name & { readonly derived: boolean })[];
 }
 
+export function isRevertCanceled({ why }: Pick<Proposal, 'why'>): boolean {
+  return why.startsWith(REVERT_CANCELED);
+}
+
 /** Returns the full names of the documents that the proposal has yet to revert, without those that only follow a layer. */
 export function temporaryDocuments({ state, why, changes }: Proposal): string[] {
-  if (state !== 'TEMPORARY' || why.startsWith(REVERT_CANCELED)) return [];
+  if (state !== 'TEMPORARY' || isRevertCanceled({ why })) return [];
   return changes.filter(({ derived }) => !derived).map(({ namespace, key }) => `${namespace}/${key}`);
 }
 

@@ -1,3 +1,4 @@
+import { isRevertCanceled } from '../../base/documents/temporary-change.js';
 import type { Proposal } from '../../wire/http/proposals.js';
 import { now } from '../data/live.js';
 import { useStore } from '../data/store.js';
@@ -27,6 +28,7 @@ export function statusOf(proposal: Proposal, now: number): string {
   const { state, atMs, untilMs = 0 } = proposal;
   const lacking = missingApprovals(proposal);
   if (proposal.held) return 'is held';
+  if (isRevertCanceled(proposal)) return 'is published, and will not be reverted';
   if (state === 'WAITING' && lacking > 0) return `is waiting for ${count(lacking, 'approval')}`;
   return {
     WAITING: atMs && atMs > now ? `is due ${ahead(atMs - now)}` : 'is due',

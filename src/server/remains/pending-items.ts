@@ -71,8 +71,10 @@ function proposalItem(machine: StateMachine, proposal: Proposal, cause: string):
 
 function outlookOf(machine: StateMachine, proposal: Proposal): string {
   const { state, terms, authors } = proposal;
+  const hasConflict = machine.proposals.findConflict(proposal) !== undefined;
+  if (state === 'TEMPORARY' && hasConflict) return 'is published, and will not be reverted';
   if (state === 'TEMPORARY') return `is published, and will be reverted at ${formatInstant(terms.untilMs)}`;
-  if (state === 'OUTDATED' || machine.proposals.findConflict(proposal)) return 'is outdated, but can be renewed';
+  if (state === 'OUTDATED' || hasConflict) return 'is outdated, but can be renewed';
   const author = machine.auth.enabled ? authors.at(-1) : undefined;
   const needs = permissionsFor(terms.override ? 'override' : 'write', proposal);
   if (author && !needs.every((each) => machine.auth.permissionsOf(author.id, 0)?.allows(each)))

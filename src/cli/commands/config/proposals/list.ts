@@ -1,4 +1,5 @@
 import type { Command } from 'commander';
+import { isRevertCanceled } from '../../../../base/documents/temporary-change.js';
 import { visibleName } from '../../../../base/text/visible-name.js';
 import type { Proposal } from '../../../../client/index.js';
 import { callCommand } from '../../../../terminal/call.js';
@@ -46,6 +47,7 @@ function tableOf(proposals: readonly Proposal[]): string {
 function rowOf(proposal: Proposal): Cell[] {
   const { id, state, approvers, approvalsNeeded, override, atMs = 0, untilMs = 0, author } = proposal;
   const approvals = approvalsNeeded > 0 ? `${approvers.length} of ${approvalsNeeded}` : override && 'override';
-  const status = proposal.held ? `${state} (held)` : state;
+  const remark = proposal.held ? 'held' : isRevertCanceled(proposal) && 'revert canceled';
+  const status = remark ? `${state} (${remark})` : state;
   return [id, status, documentsText(proposal), approvals, time(atMs), time(untilMs), author];
 }
