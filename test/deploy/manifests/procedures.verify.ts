@@ -104,6 +104,7 @@ function handshake(host: string, servername = ''): Promise<true> {
 test('connect a program outside Kubernetes', async () => {
   await follow(guide, 'Connect programs outside Kubernetes');
   expect(await kubectl('-n quorate get service quorate -o jsonpath={.spec.type}')).toBe('LoadBalancer');
+  expect(await kubectl('-n quorate get secret quorate-certs -o jsonpath={.data}')).toContain('"root.hash"');
   node.forward(loadBalancer, 7101, () => node.endpointOf('quorate', 'quorate'));
   for (const { sandbox } of node.pods('quorate', 'quorate-')) await sandbox.syncVolumes();
   await soon('all members have the new certificates', async () => {
