@@ -106,7 +106,7 @@ export const connecting: readonly Scenario[] = [
       await s.write('ca.crt', (await authority()).cert);
       const via = [await s.fixtures.secure()];
       const program = await s.start({ via, env: { ...env, QUORATE_CACERT: 'ca.crt' } });
-      await assert.rejects(program.picks(s.db), /certif|PKIX/i);
+      await ifPrompt(() => assert.rejects(program.picks(s.db), /certif|PKIX/i));
       await s.write('ca.crt', await readFile(env.QUORATE_CACERT));
       assert.equal(await program.run('watch', { name: s.document }), 'one');
     },

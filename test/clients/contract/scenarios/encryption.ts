@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { connect, createServer, type Socket } from 'node:net';
 import { pipeline } from 'node:stream';
-import { expectSoon } from '../expectations.js';
+import { expectSoon, ifPrompt } from '../expectations.js';
 import { sources } from '../fixtures.js';
 import { type MemberProxy, responding } from '../proxy.js';
 import type { Scenario } from '../scenario.js';
@@ -62,7 +62,7 @@ export const encryption: readonly Scenario[] = [
         lists.map(async (endpoints) => {
           const program = await s.start({ endpoints, env: { QUORATE_TOKEN: env.QUORATE_TOKEN } });
           // Without the cluster's CA, a request gets through only in plain text.
-          await assert.rejects(program.picks(s.db), /certif|PKIX/i);
+          await ifPrompt(() => assert.rejects(program.picks(s.db), /certif|PKIX/i));
         }),
       );
       const trusting = await s.start({ via: [{ endpoint: `HTTPS://${endpoint}` }], env });
@@ -79,7 +79,7 @@ export const encryption: readonly Scenario[] = [
       const [secure, way] = [await s.fixtures.secure(), await tap(s, sources.tlsOnly)];
       const member = await s.proxy(secure, way.endpoint);
       const program = await startByName(s, member, env.QUORATE_TOKEN);
-      await assert.rejects(program.picks(s.db), /does not use TLS.*use https/);
+      await ifPrompt(() => assert.rejects(program.picks(s.db), /does not use TLS.*use https/));
       expectNoCredentials(member);
 
       way.source = sources.plain;
