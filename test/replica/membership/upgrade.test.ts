@@ -8,9 +8,9 @@ const [last, next] = [MIN_LEVEL, MIN_LEVEL + 1];
 
 let cluster: MemoryCluster;
 afterEach(async () => {
-  const failures = cluster.members.map(({ fatal }) => fatal);
+  const failures = cluster.members.flatMap(({ fatal }) => fatal ?? []);
   await cluster.stop();
-  expect(failures).toEqual([undefined, undefined, undefined]);
+  expect(failures).toEqual([]);
 });
 
 const levels = () => cluster.members.map(({ running }) => running.status().level);
@@ -100,6 +100,20 @@ it('the feature level is raised automatically once all members have supported it
   const updatedAt = cluster.now;
   await cluster.until('the level has risen', () => levels().every((level) => level === next), 1_000);
   expect(cluster.now - updatedAt).toBeGreaterThan(35 * electionMs);
+});
+
+it('a learner on an older version holds the feature level back', async () => {
+  await startOld({ bounds: { levelWaitMs: electionMs } });
+  const voters = [...cluster.members];
+  const learner = await cluster.addLearner();
+  for (const member of voters) await update(member);
+  await cluster.tick(100);
+  expect(await raise(cluster.leader as TestMember)).toMatch(
+    `n4 runs a version that supports only feature level ${last}`,
+  );
+  expect(levels()).toEqual([last, last, last, last]);
+  await update(learner);
+  await cluster.until('the level has risen', () => levels().every((level) => level === next), 1_000);
 });
 
 it('an older version cannot rejoin, with its old data directory or an empty one', async () => {

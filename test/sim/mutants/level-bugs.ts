@@ -13,7 +13,8 @@ export const levelBugs: readonly Mutant[] = [
         replace: '    const versions = raft.status().membership.voters.map((id) => this.versionOf(id));\n',
       },
     ],
-    seeds: 300,
+    // About one seed in 300 has a learner that is the last to be upgraded.
+    seeds: 1_500,
     with: ['membership', 'versions'],
     expect: ['levels'],
   },
