@@ -67,6 +67,8 @@ export function libraryConsumer([name, launch]: [string, Launch]): Consumer {
         QUORATE_ENDPOINTS: site.cluster.endpoints.join(),
         QUORATE_TOKEN: own.secret,
         QUORATE_SERVICE: service,
+        // The program listens where it registers, by default on the route to the members.
+        QUORATE_ADDRESS: '127.0.0.1',
       };
       const greeter = new Greeter(launch, await freePort(), site.cluster.directory, env);
       site.adopt(greeter.child, greeter.log);

@@ -148,6 +148,7 @@ class Scene {
     for (const { name } of cluster.members) await cluster.kill(name);
     await rm(path.join(cluster.directory, 'data'), { recursive: true });
     await prepare();
-    for (const { name } of cluster.members) await cluster.restart(name);
+    // An empty cluster elects no leader until all its members run.
+    await Promise.all(cluster.members.map(({ name }) => cluster.restart(name)));
   }
 }
