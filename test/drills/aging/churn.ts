@@ -108,6 +108,17 @@ export async function churnCalledServices({ cluster, fleet, expectNone }: Scene,
   expectNone('cannot call a new service', [...failed]);
 }
 
+/**
+ * A member forgets ended watches only when it next deals with a subscriber, so an idle one keeps the last few hundred.
+ * A drain makes every member do that.
+ */
+export async function expireEndedWatches({ admin: { registry } }: AgingCluster): Promise<void> {
+  const instance = { namespace: lasting, service: 'drained', id: 'a', ...unused };
+  await registry.grant(instance, longLease);
+  await registry.drain(instance);
+  await registry.deregister(instance);
+}
+
 /** A member may take a moment to notice that a consumer has left. */
 function tryToRemove({ config }: QuorateClient, name: string): Promise<boolean> {
   return config.removeNamespace(name).then(

@@ -9,7 +9,7 @@ import { releasedClient, releasedCommand, releasedLibraries } from '../../compat
 import { lastRelease } from '../../compat/releases.js';
 import type { TestClusterOptions } from '../../support/cluster.js';
 import { until } from '../../support/until.js';
-import { allowAnonymous, churnCalledServices, churnPreviews, fillTimeline } from './churn.js';
+import { allowAnonymous, churnCalledServices, churnPreviews, expireEndedWatches, fillTimeline } from './churn.js';
 import { AgingCluster, retentionMs, shortRetentions } from './cluster.js';
 import * as expiries from './expiries.js';
 import { buildPrograms, Fleet } from './fleet.js';
@@ -66,6 +66,7 @@ async function churn(scene: expiries.Scene): Promise<void> {
     await cluster.admin.cluster.compact(0);
     // The libraries clean up between polls, which last 20 s.
     await step(`round ${round}: the retentions pass`, () => pause(retentionMs + 20_000));
+    await expireEndedWatches(cluster);
     const isDelivered = async () => (await cluster.admin.webhooks.list()).every(({ backlog }) => backlog === 0);
     await until('the webhook has every event', isDelivered, 300_000, 500);
     rounds.push(await step(`round ${round}: measuring`, () => measure(scene, round)));
@@ -130,7 +131,8 @@ async function withCluster(options: TestClusterOptions, use: (cluster: AgingClus
   try {
     await use(cluster);
   } catch (error) {
-    console.error(error);
+    console.error(new Date(), error);
+    for (const name of cluster.names) console.error(`--- ${name}\n${cluster.members.output(name).slice(-4_000)}`);
     problems.push(`${use.name} did not finish`);
   } finally {
     await cluster.stop();
