@@ -182,7 +182,7 @@ const tasks = {
       ts('test/drills/aging/main.ts'),
     ],
     outage: [
-      'Running and starting consumers through lost quorums, partitions, a wrong clock, a CA rotation, restores, missed deployments, a lost disk and restarts; --events NAMES, --without NAMES (11 min; needs root, Envoy, Python, Go, Java 17 and Maven)',
+      'Running and starting consumers through lost quorums, partitions, a wrong clock, a CA rotation, restores, missed deployments, a lost disk and restarts; --events NAMES, --without NAMES (8 min; needs root, Envoy, Python, Go, Java 17 and Maven)',
       { needs: ['root', 'iproute2', 'go', 'java', 'python', 'envoy'], reads: ['src/protocols', 'clients'] },
       ts('test/drills/outage/main.ts'),
     ],
@@ -203,7 +203,7 @@ const tasks = {
       ts('test/drills/regions/main.ts'),
     ],
     servers: [
-      "The guides' recipes for servers and job runners through bad releases and restarts; the patterns RECIPES and EVENTS select cells, and AT_ONCE recipes run at a time (18 min; needs Linux, Python, Go, Java 17, Maven, a C compiler, nginx and Redis)",
+      "The guides' recipes for servers and job runners through bad releases and restarts; the patterns RECIPES and EVENTS select cells, and AT_ONCE recipes run at a time (28 min; needs Linux, Python, Go, Java 17, Maven, a C compiler, nginx and Redis)",
       {
         needs: ['go', 'java', 'nginx', 'python', 'python-headers', 'c-compiler', 'redis'],
         reads: [

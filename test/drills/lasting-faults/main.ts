@@ -1,5 +1,6 @@
 /** `npm run verify -- lasting-faults [--events A,B] [--without NAME,…] [--leader] [--last-release]` */
 import { parseArgs } from 'node:util';
+import { eventNames } from '../event-names.js';
 import { isolated } from '../without-network.js';
 import { events } from './events.js';
 import { install } from './install.js';
@@ -12,12 +13,7 @@ const { values } = parseArgs({
   options: { events: text, without: text, leader: flag, 'last-release': flag, installed: text },
 });
 const without = values.without?.split(',') ?? [];
-const names = values.events?.split(',') ?? Object.keys(events);
-const unknown = names.filter((name) => !(name in events));
-if (unknown.length > 0) {
-  console.error(`unknown event: ${unknown.join(', ')}; the events are ${Object.keys(events).join(', ')}`);
-  process.exit(2);
-}
+const names = eventNames(events, values.events);
 
 const installed = await isolated(
   values.installed,

@@ -32,8 +32,8 @@ export interface OutageConsumer extends Consumer {
   readonly cache: 'none' | 'memory' | 'file';
   /** True if the client takes a single address. */
   readonly knowsOnlyN3?: boolean;
-  /** How long the client may wait before it subscribes again, if that is more than a few seconds. */
-  readonly maxBackoffMs?: number;
+  /** True if the running consumer is replaced before each event, because earlier events would slow it down. */
+  readonly isRestarted?: boolean;
   /** Starts whatever the program talks to, and returns changes to the program's input. */
   start?(start: Start): Promise<Partial<ConsumerInput>>;
 }
@@ -130,8 +130,8 @@ export function outageConsumers(libraries: Readonly<Record<string, Launch>>): Ou
     ...Object.entries(libraries).map(library),
     agent('Agent, DNS', 'DNS'),
     agent('Agent, Consul', 'Consul'),
-    // grpc-js-xds 1.14 never resets its backoff, so the events add up to its maximum of 120 s with 20% jitter.
-    node('gRPC, xds:///', { maxBackoffMs: 144_000 }),
+    // grpc-js-xds 1.14 never resets its backoff, which reaches 30 s by the ninth event.
+    node('gRPC, xds:///', { isRestarted: true }),
     envoy,
     node('DNS', { cache: 'none' }),
     node('Consul', { knowsOnlyN3: true }),

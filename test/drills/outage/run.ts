@@ -19,7 +19,7 @@ import { type Prepared, Program, prepare } from './program.js';
 interface OutageRow extends Row {
   readonly prepared: Prepared;
   /** Undefined if the consumer starts during each event. */
-  readonly running: Program | undefined;
+  running: Program | undefined;
 }
 
 const sampleSize = 8;
@@ -95,12 +95,12 @@ class Round implements Scene {
     this.cluster = site.cluster;
     this.service = name.toLowerCase().replaceAll(' ', '-');
     this.active = [...rows];
-    for (const row of rows) if (row.running) this.programs.set(row, row.running);
   }
 
   async play(event: OutageEvent): Promise<ReadonlyMap<OutageRow, Verdict>> {
     const { site, service } = this;
     try {
+      await this.adoptRunning();
       await site.admin.cluster.transferLeadership('n1');
       const { instances = ['a', 'b'], hasChecks } = event;
       if (hasChecks)
@@ -176,6 +176,17 @@ class Round implements Scene {
     return new Map(this.rows.map(({ prepared: { consumer } }) => [consumer.namespace, consumer.protocol]));
   }
 
+  private async adoptRunning(): Promise<void> {
+    for (const row of this.rows) {
+      if (!row.running) continue;
+      if (row.prepared.consumer.isRestarted && !row.running.failure) {
+        await row.running.stop();
+        row.running = new Program(this.site, row.prepared, 'first');
+      }
+      this.programs.set(row, row.running);
+    }
+  }
+
   /** Waits until the running consumers call all instances, and have had time to save them. */
   private async untilKnown(count: number): Promise<void> {
     const running = [...this.programs.keys()];
@@ -213,16 +224,10 @@ class Round implements Scene {
 
   /** Waits until the condition holds for all rows whose programs have not failed. Returns those that ran out of time. */
   private async within(holds: (row: OutageRow) => boolean, rows: readonly OutageRow[]): Promise<OutageRow[]> {
-    const overdue: OutageRow[] = [];
-    const isPending = (row: OutageRow) => !overdue.includes(row) && !holds(row) && !this.programs.get(row)?.failure;
+    const isPending = (row: OutageRow) => !holds(row) && !this.programs.get(row)?.failure;
     const endMs = Date.now() + limitMs;
-    const hasTime = ({ running, prepared }: OutageRow) =>
-      Date.now() < endMs + ((running && prepared.consumer.maxBackoffMs) ?? 0);
-    while (rows.some(isPending)) {
-      await pause(250);
-      overdue.push(...rows.filter((row) => isPending(row) && !hasTime(row)));
-    }
-    return overdue;
+    while (rows.some(isPending) && Date.now() < endMs) await pause(250);
+    return rows.filter(isPending);
   }
 
   private requestsOf(row: OutageRow) {

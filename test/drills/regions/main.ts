@@ -3,6 +3,7 @@ import { parseArgs } from 'node:util';
 import { spring } from '../../protocols/nacos/clients/toolchains.js';
 import { nodeConsumers } from '../discovery/consumers.js';
 import { envoy, libraryConsumer, springCloudAlibaba } from '../discovery/foreign-consumers.js';
+import { eventNames } from '../event-names.js';
 import { withoutNetwork } from '../without-network.js';
 import { events } from './events.js';
 import { runRegionsDrill } from './run.js';
@@ -10,12 +11,7 @@ import { runRegionsDrill } from './run.js';
 const list = { type: 'string' } as const;
 const { values } = parseArgs({ options: { events: list, without: list, installed: list } });
 const without = values.without?.split(',') ?? [];
-const names = values.events?.split(',') ?? Object.keys(events);
-const unknown = names.find((name) => !Object.hasOwn(events, name));
-if (unknown !== undefined) {
-  console.error(`unknown event "${unknown}"; choose from ${Object.keys(events).join(', ')}`);
-  process.exit(2);
-}
+const names = eventNames(events, values.events);
 
 if (values.installed === undefined && !without.includes(springCloudAlibaba.name)) await spring.build();
 const libraries = await withoutNetwork(values.installed, without);
