@@ -3,7 +3,7 @@
  * docs/reference/guarantees.md, and "The three promises" in docs/internals/guarantees.md).
  */
 import { acknowledgedWrites, longestGap } from '../gaps.js';
-import type { Call, Fault, History, Look } from '../history.js';
+import type { Call, Cut, Fault, History, Look } from '../history.js';
 import { fleet, fleetTtlMs, flock, flockSize, flockTtlMs } from '../traffic/services.js';
 import type { Finding } from './finding.js';
 
@@ -58,12 +58,21 @@ function checkDrain(
 }
 
 /**
- * Checks that `flock` loses most of its instances only right after an outage, and that no `fleet` instance is suspect
- * while the cluster is healthy. Returns the number of suspects seen.
+ * Returns the time until which some flock instances may not have renewed since an outage. Each new leader extends their
+ * leases, so they can expire at any time before they register again.
+ */
+function unrenewedUntil({ end }: Fault, cuts: readonly Cut[]): number {
+  const renewed = end + flockTtlMs;
+  return Math.max(renewed, ...cuts.filter(({ begin }) => begin < renewed).map((cut) => cut.end));
+}
+
+/**
+ * Checks that `flock` loses most of its instances only if they have not renewed since an outage, and that no `fleet`
+ * instance is suspect while the cluster is healthy. Returns the number of suspects seen.
  */
 function checkSelfPreservation(
   list: readonly Look[],
-  { faults }: History,
+  { faults, cuts }: History,
   outages: readonly Fault[],
   violations: string[],
   excused: Record<'lostInstances' | 'suspectInstances', number>,
@@ -75,7 +84,7 @@ function checkSelfPreservation(
   for (const { consumer, service, at, instances } of list) {
     const held = instances.filter(({ health }) => health === 'SUSPECT');
     suspects += held.length;
-    const isAfterOutage = outages.some(({ begin, end }) => at > begin && at < end + flockTtlMs + deliveryMs);
+    const isAfterOutage = outages.some((outage) => at > outage.begin && at < unrenewedUntil(outage, cuts) + deliveryMs);
     complete = instances.length >= flockSize || (complete && !isAfterOutage);
     hasRecovered ||= complete;
     if (service === flock && instances.length * 2 < flockSize) {

@@ -538,6 +538,21 @@ it.each([
   expect([violations.length, excused?.lostInstances]).toEqual(isViolation ? [2, 0] : [0, 1]);
 });
 
+it.each([
+  [3_500, false],
+  [7_500, true],
+])('losing the instances that failed at %i ms, long after an outage, is a violation: %s', (failedAt, isViolation) => {
+  const history = sampleHistory();
+  history.faults.push({ kind: 'pause', victim: 'n1', begin: 1_000, healed: 1_400, end: 4_000 });
+  const put = history.calls.find(({ request, outcome }) => request.kind === 'put' && outcome === 'ok') ?? fail();
+  history.calls.push({ ...put, end: 4_000 });
+  history.cuts.push({ begin: failedAt, end: 16_000, held: false });
+  const last = history.looks.at(-1) ?? fail();
+  history.looks.push({ ...last, at: 14_000, instances: last.instances.slice(4) });
+  const { violations, excused } = validators.services?.(history) ?? fail();
+  expect([violations.length, excused?.lostInstances]).toEqual(isViolation ? [1, 0] : [0, 1]);
+});
+
 it('a watch that is closed early need not reach the last revision', () => {
   const history = sampleHistory();
   drop(history.watched, seen('w2', 4));
