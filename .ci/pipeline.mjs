@@ -39,7 +39,8 @@ const pipelines = {
     const clusters = ['restart', 'snapshot', 'watch', 'secure-cluster', 'cross-protocol'].map((name) => `e2e/${name}.`);
     const files = [...core, ...clusters].map((name) => `test/${name}`);
     await tests('long', [...projects('long*'), ...files], { isLive: true });
-    await Promise.all([compat('rolling state --short'), step('chaos', chaos), simulate('--from 1 --seeds 2', 50)]);
+    const clusterChecks = step('chaos', chaos).then(() => compat('rolling state --short'));
+    await Promise.all([clusterChecks, simulate('--from 1 --seeds 2', 50)]);
     return [];
   },
 
@@ -54,11 +55,10 @@ const pipelines = {
     await tests('isolated', projects('long-isolated', 'long-mocked'), { isLive: true, env: workers(3) });
     // The lowest priority could starve a model until it times out.
     const models = tests('models', withPriority(10, projects('long-models*')), { env: workers(2) });
+    // Its validators take a cluster without a fault for healthy, and other clusters beside it can starve it of its quorum.
+    await step('chaos', chaos, { env: hostNode });
     const faults = async () => {
-      await Promise.all([
-        step('chaos', chaos, { env: hostNode }),
-        step('damage', ts('test/chaos/main.ts', '--damage --rounds 4 --seed 10'), { env: hostNode }),
-      ]);
+      await step('damage', ts('test/chaos/main.ts', '--damage --rounds 4 --seed 10'), { env: hostNode });
       // The fuzzer is CPU-bound and has deadlines.
       await step('fuzz', ts('test/fuzz/main.ts', '--seed 3 --rounds 1'));
     };
