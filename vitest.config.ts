@@ -3,6 +3,7 @@ import { configDefaults, defineConfig, type TestUserConfig } from 'vitest/config
 import { compiledModules } from './test/support/compiled-modules.js';
 import { SimulationsFirst } from './test/support/sequencer.js';
 import { setAsideDownloadVariables } from './tools/download-variables.mjs';
+import { noContext } from './tools/verify/no-context.js';
 
 setAsideDownloadVariables();
 
@@ -54,9 +55,7 @@ export default defineConfig({
     ],
     reporters: ['./test/support/failure-reporter.ts', ...(process.env.GITHUB_ACTIONS ? ['github-actions'] : [])],
     env: {
-      // A developer's current context must not point the tests' commands at a real cluster.
-      QUORATE_CONTEXT: '',
-      QUORATE_CONTEXTS_FILE: 'no-such-directory/contexts.yaml',
+      ...noContext,
       // The tests start about a thousand members, and each would compile the same code. Node.js 20 ignores this.
       NODE_COMPILE_CACHE: path.resolve('node_modules/.cache/node'),
     },

@@ -143,6 +143,15 @@ const tasks = {
       { needs: ['actionlint'] },
       vitest('test/drills/git'),
     ],
+    browser: [
+      "The console's timeline, editor, services, keys and access, keyboard use and live updates in a browser; FILE and -t PATTERN select tests (5 min; needs Chromium)",
+      { needs: ['chromium'], reads: ['src/console', ...adapters('consul')] },
+      vitest('test/console'),
+    ],
+    operators: [
+      "Real members through operators' mistakes, the advice that they print, and a move to TLS with a rotation of the CA; FILE and -t PATTERN select tests (3 min)",
+      vitest('test/e2e'),
+    ],
     console: [
       'Screenshots and accessibility checks of every view; --to DIR, --scenes empty,shop,evacuation,large, --only NAMES, --readme (5 min; needs Chromium)',
       { needs: ['chromium'], reads: ['src/console', 'test/console'] },

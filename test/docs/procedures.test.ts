@@ -13,7 +13,7 @@ const onKubernetes = 'test/deploy/manifests/procedures.verify.ts';
 /** The tests that run each page. Most belong to `verify -- deploy` or `verify -- manifests`. */
 const runners: Readonly<Record<string, readonly string[]>> = {
   audit: [operations],
-  'backup-and-repair': [operations, 'test/member/backup/offsite.verify.ts', 'test/e2e/two-clusters.long.test.ts'],
+  'backup-and-repair': [operations, 'test/member/backup/offsite.verify.ts', 'test/e2e/two-clusters.verify.ts'],
   deploy: [
     operations,
     ...['site', 'systemd.verify', 'container.verify', 'compose.verify'].map((name) => `test/deploy/${name}.ts`),

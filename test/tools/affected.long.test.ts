@@ -46,6 +46,7 @@ describe.skipIf(missingTool('git', 'git'))('a change', () => {
 
     expect(affectedBy(edited('test/protocols/etcd/election.medium.test.ts'))).toEqual([]);
     expect(affectedBy(edited('test/protocols/eureka/peer.verify.ts'))).toEqual(['eureka']);
+    expect(affectedBy({ 'src/console/new.ts': '' })).toContain('browser');
     expect(affectedBy(edited('examples/nacos/pom.xml'))).toEqual(['drills', 'regions', 'nacos']);
     expect(affectedBy(edited('test/support/cluster.ts'))).toEqual(expect.arrayContaining(['disk', 'nacos', 'xds']));
     expect(affectedBy({ 'clients/go/new.go': '' })).toEqual([

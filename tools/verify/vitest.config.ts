@@ -2,6 +2,7 @@
 import { defineConfig, type TestProjectInlineConfiguration } from 'vitest/config';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
 import { setAsideDownloadVariables } from '../download-variables.mjs';
+import { noContext } from './no-context.js';
 import { ownNetwork } from './own-network.js';
 
 setAsideDownloadVariables();
@@ -36,6 +37,8 @@ function project(directory: string, options: Options = {}): TestProjectInlineCon
 }
 
 const polling = (timeout: number, interval = 200) => ({ expect: { poll: { timeout, interval } } });
+/** For files that use the helpers of the long tests beside them. */
+const likeLongTests = { env: noContext, ...polling(60_000, 50) };
 const oneAtATime = { maxWorkers: 1 };
 /** Each test continues with the cluster that the previous one left. */
 const inSteps = { bail: 1 };
@@ -48,6 +51,7 @@ export default defineConfig({
     reporters: 'verbose',
     sequence: { sequencer: InOrder },
     projects: [
+      project('test/console', likeLongTests),
       project('test/deploy', deployment),
       project('test/deploy/manifests', { ...deployment, ...oneAtATime }),
       project('test/disk', oneAtATime),
@@ -58,6 +62,7 @@ export default defineConfig({
       }),
       project('test/drills/git', oneAtATime),
       project('test/drills/servers', { ...oneAtATime, testTimeout: 1_800_000 }),
+      project('test/e2e', likeLongTests),
       project('test/identity', deployment),
       project('test/install', { globalSetup: 'test/install/setup.ts' }),
       project('test/kubernetes', { pool: ownNetwork, ...polling(90_000) }),
