@@ -1,8 +1,22 @@
 /** Members whose disk syncs take three seconds, three times the election timeout. */
+import { promisify } from 'node:util';
+import { Client, credentials } from '@grpc/grpc-js';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { probePath } from '../../src/client/connection/probed-channel.js';
 import { TestCluster } from '../support/cluster.js';
 
 const syncMs = 3_000;
+
+/**
+ * Clients probe a member that keeps them waiting, and the first probe loads its health service. On a starved host, that
+ * blocks both followers for longer than an election timeout.
+ */
+async function loadHealthService(address: string): Promise<void> {
+  const client = new Client(address, credentials.createInsecure());
+  const same = (bytes: Buffer) => bytes;
+  const call = promisify(client.makeUnaryRequest.bind(client, probePath, same, same));
+  await call(Buffer.alloc(0)).finally(() => client.close());
+}
 
 describe('when all disks are slow', () => {
   let cluster: TestCluster;
@@ -25,7 +39,8 @@ describe('when all disks are slow', () => {
 
   it('the leader stays and all requests succeed, and a leader failure takes one election', async () => {
     const client = cluster.client();
-    await client.config.put('slow/first', 'fast');
+    for (const member of cluster.members) await loadHealthService(member.client);
+    await expectAllServed('fast', 30_000);
     const leader = await cluster.leader();
     const { term } = await client.cluster.status();
     await cluster.setSyncDelay(syncMs);
