@@ -13,6 +13,9 @@ import { hangMs } from './wire/http.js';
 /** The only expected error: a temporary change cannot be undone because a later request edited its document. */
 const notUndone = /"msg":"proposal \d+ is due, but /;
 
+/** These protocols give up within seconds, before their clients do. A starved member can need longer for a correct read. */
+const patientWaits = { nacosWaitMs: 30_000, eurekaWaitMs: 30_000, etcdWaitMs: 30_000, zookeeperWaitMs: 30_000 };
+
 export interface Stall {
   readonly member: string;
   readonly ms: number;
@@ -46,6 +49,7 @@ export class Members {
       nacos: true,
       xds: true,
       timers: 'default',
+      limits: patientWaits,
       // Whatever a member prints at this level is a failure, Node's own warnings included.
       logLevel: 'error',
       settings: [
