@@ -1,5 +1,4 @@
 /** Members whose disk syncs take three seconds, three times the election timeout. */
-import { promisify } from 'node:util';
 import { Client, credentials } from '@grpc/grpc-js';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { probePath } from '../../src/client/connection/probed-channel.js';
@@ -14,8 +13,11 @@ const syncMs = 3_000;
 async function loadHealthService(address: string): Promise<void> {
   const client = new Client(address, credentials.createInsecure());
   const same = (bytes: Buffer) => bytes;
-  const call = promisify(client.makeUnaryRequest.bind(client, probePath, same, same));
-  await call(Buffer.alloc(0)).finally(() => client.close());
+  const error = await new Promise((resolve) =>
+    client.makeUnaryRequest(probePath, same, same, Buffer.alloc(0), resolve),
+  );
+  client.close();
+  expect(error).toBeNull();
 }
 
 describe('when all disks are slow', () => {
