@@ -3,7 +3,7 @@
   <modelVersion>4.0.0</modelVersion>
   <groupId>io.quorate</groupId>
   <artifactId>quorate-client</artifactId>
-  <version>0.12.0</version>
+  <version>0.13.0</version>
   <name>Quorate client</name>
   <description>The Java client for Quorate: service registration, discovery and dynamic configuration</description>
   <licenses>

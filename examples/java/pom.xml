@@ -14,7 +14,7 @@
     <dependency>
       <groupId>io.quorate</groupId>
       <artifactId>quorate-client</artifactId>
-      <version>0.12.0</version>
+      <version>0.13.0</version>
     </dependency>
     <dependency>
       <groupId>com.google.code.gson</groupId>

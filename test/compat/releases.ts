@@ -21,6 +21,7 @@ export const releases: readonly Release[] = [
   { version: '0.9.0', commit: 'd7f7e10b63f7d46fad09232dfd3c01f392f844a3', level: 23 },
   { version: '0.10.0', commit: 'bc8f42e06b207e4c466120009dff09026bee3b9a', level: 23 },
   { version: '0.11.0', commit: 'e57feded99cd9d6b290f9d170fe0bed62e1c81a2', level: 23 },
+  { version: '0.12.0', commit: 'bbb4e8c953c6784383028b5c5cc379438f59adb4', level: 24 },
 ];
 
 /** The only release whose programs and members work beside this version. */

@@ -3,9 +3,3 @@
 #   level: the name of the unreleased feature level (src/base/levels.ts) from which members write it
 #   needsNoLevel: the reason why it is safe beside members of the last release
 # `npm run release:formats` removes all entries.
-- level: tokenNarrowing
-  paths:
-    - 'commands[changeAuth] = {.action="narrowToken"}'
-- needsNoLevel: Older members only pass a report on, and ignore the fields that they do not know.
-  paths:
-    - 'peerResults[status].report.unprotected'

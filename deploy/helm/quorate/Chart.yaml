@@ -2,5 +2,5 @@ apiVersion: v2
 name: quorate
 description: A Raft-replicated store for service discovery and configuration
 type: application
-version: 0.12.0
-appVersion: 0.12.0
+version: 0.13.0
+appVersion: 0.13.0

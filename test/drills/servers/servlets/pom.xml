@@ -9,7 +9,7 @@
     <dependency>
       <groupId>io.quorate</groupId>
       <artifactId>quorate-client</artifactId>
-      <version>0.12.0</version>
+      <version>0.13.0</version>
     </dependency>
     <dependency>
       <groupId>org.eclipse.jetty.ee10</groupId>

@@ -19,7 +19,7 @@
     <dependency>
       <groupId>io.quorate</groupId>
       <artifactId>quorate-client</artifactId>
-      <version>0.12.0</version>
+      <version>0.13.0</version>
     </dependency>
   </dependencies>
 </project>
