@@ -7,7 +7,7 @@ import { allCells, scenarios } from './contract/table.js';
 
 /** Rules without a scenario: a quote from each, and the file that tests it. */
 const testedElsewhere = {
-  'tries every address of a DNS name': 'test/clients/ways.long.test.ts',
+  'tries every address of a DNS name': 'test/clients/ways/ways.ts',
   'Python registers in an event loop': 'clients/python/tests/test_client.py',
   '**Fork.**': 'clients/python/tests/test_process.py',
   'Python delays SIGTERM': 'clients/python/tests/test_process.py',

@@ -1,4 +1,3 @@
-/** The discovery drill with the consumers that need more than Node.js. */
 import { expect, it } from 'vitest';
 import { spring } from '../../protocols/nacos/clients/toolchains.js';
 import { nodeConsumers } from './consumers.js';
@@ -7,5 +6,5 @@ import { runDiscoveryDrill } from './run.js';
 
 it('planned changes fail no request, and failures end soon after a crash', async () => {
   await spring.build();
-  expect(await runDiscoveryDrill([...nodeConsumers, envoy, springCloudAlibaba], 3)).toEqual([]);
+  expect(await runDiscoveryDrill([...nodeConsumers, envoy, springCloudAlibaba])).toEqual([]);
 });

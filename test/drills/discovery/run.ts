@@ -6,8 +6,8 @@ import { events } from './events.js';
 import { Fleet } from './fleet.js';
 
 /** Runs every event against these consumers and the control, prints the table, and returns the problems. */
-export function runDiscoveryDrill(consumers: readonly Consumer[], members: number): Promise<readonly string[]> {
-  return Site.with({ members, listeners: ['dns', 'nacos', 'xds'], settings: clusterSettings }, async (site) => {
+export function runDiscoveryDrill(consumers: readonly Consumer[]): Promise<readonly string[]> {
+  return Site.with({ members: 3, listeners: ['dns', 'nacos', 'xds'], settings: clusterSettings }, async (site) => {
     const rows = await Promise.all([...consumers, control].map((consumer) => startCaller(site, consumer)));
     const { token } = await site.addUser(
       'provider',

@@ -17,7 +17,7 @@ const grants = ['config read default/*', 'service register default/*', 'key read
 /** Below Apollo's 60 s and Consul's 5 min, so that a poll that only times out does not pass. */
 const convergeMs = 50_000;
 
-export const events = {
+const events = {
   /** The cluster goes back to mode 1, and nothing is written. */
   restore: (scene: Scene) => scene.restore(),
   /** The same backup under the same name, and a write that plain counters would number like the lost one. */
@@ -34,17 +34,17 @@ export const events = {
 };
 
 /** The events happen one after another, to the same processes. */
-export function runRestoreDrill(members: number, names: readonly (keyof typeof events)[]): Promise<Report> {
-  return Site.with({ members, listeners: ['dns', 'nacos', 'xds'], settings }, async (site) => {
+export function runRestoreDrill(): Promise<Report> {
+  return Site.with({ members: 3, listeners: ['dns', 'nacos', 'xds'], settings }, async (site) => {
     const scene = new Scene(site);
     await scene.prepare();
     const turns = new Serial();
-    const columns = names.map(
-      (name): Column<Consumer> => ({
+    const columns = Object.entries(events).map(
+      ([name, happen]): Column<Consumer> => ({
         name,
         run: () =>
           turns.run(async () => {
-            await events[name](scene);
+            await happen(scene);
             return scene.verdicts((row) => !row.isControl && !row.gaps?.[name]);
           }),
       }),
