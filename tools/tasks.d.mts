@@ -7,8 +7,6 @@ export interface Settings {
   readonly options?: readonly string[];
   /** Defaults to `all`. */
   readonly tier?: 'all' | 'soak';
-  /** Files and directories that the task depends on, if its code does not name them (see verify/inputs.ts). */
-  readonly reads?: readonly string[];
   /** The task runs other tasks. It takes the lock itself, and builds in its own worktree. */
   readonly isRunner?: boolean;
 }

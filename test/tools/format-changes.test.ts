@@ -83,6 +83,19 @@ it('a feature level does not permit a removal', () => {
   expect(problemsOf({ g: [put] }, { level: 'next', paths: ['f', 'g'] })).toContain('f: removed');
 });
 
+it('only a peer query can lose a field that the last release does not read', () => {
+  const problemsAfterRemoval = (name: string, ...additions: Addition[]) => {
+    const released = { ...listing, formats: { [name]: [{ '.a': text, '.b': text }] } };
+    return compatibilityProblems(released, { [name]: [{ '.a': text }] }, additions, {}).join('\n');
+  };
+  const unread = (...paths: string[]) => ({ unread: 'ignored', paths });
+  expect(problemsAfterRemoval('peerResults[q]')).toContain('peerResults[q].b: removed');
+  expect(problemsAfterRemoval('peerResults[q]', unread('peerResults[q].b'))).toBe('');
+  expect(problemsAfterRemoval('commands[c]', unread('commands[c].b'))).toContain('commands[c].b: removed');
+  expect(problemsOf({ f: [put] }, unread('peerResults[q].b'))).toContain('no removals from peer queries');
+  expect(problemsOf({ f: [put], g: text }, unread('g'))).toContain("- 'g'");
+});
+
 it('a release needs its own listing, which replaces the additions', () => {
   const root = mkdtempSync(path.join(tmpdir(), 'quorate-formats-'));
   onTestFinished(() => rmSync(root, { recursive: true }));

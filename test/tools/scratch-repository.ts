@@ -18,21 +18,19 @@ export class ScratchRepository extends Repository {
     this.git('init', '--quiet');
   }
 
-  /** Writes files, or deletes those whose text is null. */
-  write(files: Record<string, string | null>): void {
+  write(files: Record<string, string>): void {
     for (const [name, text] of Object.entries(files)) {
       const file = path.join(this.directory, name);
       mkdirSync(path.dirname(file), { recursive: true });
-      if (text === null) rmSync(file);
-      else writeFileSync(file, text);
+      writeFileSync(file, text);
     }
   }
 
-  commit(files: Record<string, string | null>): string {
+  commit(files: Record<string, string>): string {
     this.write(files);
     this.git('add', '--all');
     const settings = '-c user.name=test -c user.email=test@example.com -c commit.gpgsign=false'.split(' ');
     this.git(...settings, 'commit', '--quiet', '--message=test');
-    return this.resolve('HEAD');
+    return this.head;
   }
 }

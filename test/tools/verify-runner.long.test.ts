@@ -46,7 +46,7 @@ describe.skipIf(missingTool('git', 'git') ?? missingTool('ps', 'procps'))('the r
     command: shell(script),
     needs,
   });
-  const head = () => repository.resolve('HEAD');
+  const head = () => repository.head;
   const run = (...jobs: Job[]) =>
     runJobs(jobs, { repository, commit: head(), results, signal: interrupt.signal, report() {}, timeoutMs: 120_000 });
   const row = (name: string) => rowOf(name, results);
