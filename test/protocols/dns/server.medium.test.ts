@@ -1,10 +1,11 @@
 /** Tests the DNS port with Node's standard resolver (c-ares). */
 import { Resolver } from 'node:dns/promises';
 import { connect } from 'node:net';
-import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
+import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { ExitCode, FatalError } from '../../../src/base/errors.js';
 import { silentLog } from '../../../src/base/log.js';
-import { DnsServer } from '../../../src/protocols/dns/server.js';
+import { DnsServer, type DnsServerOptions } from '../../../src/protocols/dns/server.js';
+import { Freshness } from '../../../src/server/call/freshness.js';
 import { FakeReplica } from '../../support/fake-replica.js';
 import { freePort } from '../../support/ports.js';
 import { deregister, register } from '../../support/registered.js';
@@ -16,7 +17,7 @@ let replica: FakeReplica;
 let server: DnsServer;
 let resolver: Resolver;
 
-function serverOn(port: number): DnsServer {
+function serverOn(port: number, options: Partial<DnsServerOptions> = {}): DnsServer {
   const address = { host: '127.0.0.1', port };
   return new DnsServer({
     address,
@@ -27,6 +28,7 @@ function serverOn(port: number): DnsServer {
     ttlSeconds: 0,
     random: Math.random,
     log: silentLog,
+    ...options,
   });
 }
 
@@ -115,6 +117,32 @@ test('a member that has stepped aside closes its UDP port until it is back', asy
   expect(await outcomeOf(resolver.resolve4(name))).toMatch(/ECONNREFUSED|ETIMEOUT/);
   hasSteppedAside.mockRestore();
   await until('it is back', async () => (await outcomeOf(resolver.resolve4(name))) === 'ENOTFOUND');
+});
+
+test('a member that the leader has left behind sends resolvers to another one until it has caught up', async () => {
+  const freshness = new Freshness(replica);
+  const behind = serverOn(await freePort(), { freshness });
+  onTestFinished(() => behind.stop());
+  register(replica);
+  await behind.start();
+  resolver.setServers([`127.0.0.1:${behind.port}`]);
+  const isServed = async () => Array.isArray(await outcomeOf(resolver.resolve4(name)));
+  await until('it serves', isServed);
+
+  // In a partition, the resolver may reach no better member.
+  Object.assign(replica, { quorum: false, leaderContactAgeMs: 60_000 });
+  freshness.check();
+  expect([freshness.isCutOff, await isServed()]).toEqual([true, true]);
+
+  const lag = { isDisconnected: true, missesCommits: true };
+  const status = vi.spyOn(replica, 'status').mockReturnValue({ ...replica.status(), lag });
+  freshness.check();
+  expect(await outcomeOf(resolver.resolve4(name))).toMatch(/ECONNREFUSED|ETIMEOUT/);
+
+  status.mockRestore();
+  Object.assign(replica, { quorum: true, leaderContactAgeMs: 0 });
+  freshness.check();
+  await until('it serves again', isServed);
 });
 
 test('a member that cannot confirm that it is up to date returns SERVFAIL', async () => {

@@ -26,6 +26,18 @@ async function slowWrites(maxWrites: number, until: () => boolean = () => false)
   }
 }
 
+/** Sends a write and a read through every member at once, in several rounds. All succeed, under the same leader. */
+async function expectAllServed(rounds: number): Promise<void> {
+  const leader = present(cluster.leader, 'a leader');
+  const { term } = leader.running.status();
+  for (let round = 0; round < rounds; round++) {
+    const responses = cluster.running.flatMap((member) => [member.put(`${round}/${member.id}`), member.read('0/1')]);
+    await slowWrites(3, () => responses.every(({ calls }) => calls > 0));
+    expect(responses.map(({ status }) => status)).toEqual(responses.map(() => 'OK'));
+  }
+  expect([cluster.leader, leader.running.status().term]).toEqual([leader, term]);
+}
+
 describe('a leader', () => {
   it.each([
     ['entries', (synced: boolean) => synced],
@@ -43,18 +55,12 @@ describe('a leader', () => {
     await cluster.converged();
   });
 
-  it('keeps leadership and completes all writes when all disks are slow', async () => {
-    const leader = await start();
-    const { term } = leader.running.status();
-    for (let round = 0; round < 4; round++) {
-      const responses = cluster.members.map((member) => member.put(`${round}/${member.id}`));
-      await slowWrites(3, () => responses.every(({ calls }) => calls > 0));
-      expect(responses.map(({ status }) => status)).toEqual(['OK', 'OK', 'OK']);
-    }
-    expect([cluster.leader, leader.running.status().term]).toEqual([leader, term]);
+  it('keeps leadership and completes all writes and reads when all disks are slow', async () => {
+    await start();
+    await expectAllServed(4);
   });
 
-  it('is elected in a single term when all disks are slow', async () => {
+  it('is elected in a single term when all disks are slow, and stays when the old one returns', async () => {
     const leader = await start();
     const { term } = leader.running.status();
     for (const member of cluster.running) member.stuckAt = (synced) => synced;
@@ -64,5 +70,11 @@ describe('a leader', () => {
     const response = present(cluster.leader, 'a leader').put('a');
     await slowWrites(4, () => response.calls > 0);
     expect(response.status).toBe('OK');
+
+    leader.stuckAt = () => false;
+    await leader.start();
+    await slowWrites(4);
+    await expectAllServed(2);
+    expect(cluster.leader?.running.status().term).toBe(term + 1);
   });
 });

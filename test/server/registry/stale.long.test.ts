@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { Client, credentials, status } from '@grpc/grpc-js';
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import { present } from '../../../src/base/assert.js';
 import { silentLog } from '../../../src/base/log.js';
 import { stateAge } from '../../../src/member/state-age.js';
@@ -190,6 +190,23 @@ it('a Consul blocking query that still waits for its read barrier learns the age
   await until('the query waits', () => cutOffListeners.size > listeners);
   cutOff();
   expect((await blocked).headers.get('x-consul-lastcontact')).toSatisfy(isTrueAge);
+});
+
+it('a Consul blocking query that waits for a change learns the age, or fails if that exceeds max_stale', async () => {
+  const { get, cutOff, replica, api } = await start();
+  const { cutOffListeners } = api.server.calls.freshness;
+  const index = (await get('/v1/health/service/web')).headers.get('x-consul-index');
+  const listeners = cutOffListeners.size;
+  const block = (query: string) =>
+    get(`/v1/health/service/web?index=${index}&wait=10m${query}`, { signal: AbortSignal.timeout(30_000) });
+  const [blocked, bounded] = [block(''), block('&max_stale=1s')];
+  await until('both wait for a change', () => cutOffListeners.size === listeners + 2 && replica.waiting === 0);
+  // From now on, a read barrier is at its deadline at once.
+  const readBarrier = replica.readBarrier.bind(replica);
+  vi.spyOn(replica, 'readBarrier').mockImplementation((_, done) => readBarrier(performance.now(), done));
+  cutOff();
+  expect((await blocked).headers.get('x-consul-lastcontact')).toSatisfy(isTrueAge);
+  expect((await bounded).status).toBe(500);
 });
 
 it('xDS keeps the connection of a client that is subscribing when the member is cut off', async () => {
