@@ -1,3 +1,7 @@
+/**
+ * A member checks tokens by the time that the majority agrees on. This needs real processes, because all members in one
+ * process would share the clock in src/base/wall-clock.ts. test/replica/monitor has the rules in virtual time.
+ */
 import { expect, it, onTestFinished } from 'vitest';
 import { connect } from '../../src/client/index.js';
 import { TestCluster } from '../support/cluster.js';
