@@ -11,7 +11,7 @@
 export const FIRST_LEVEL = 1;
 
 /** The level of the last release. No member serves below it, or accepts a peer that does not support it. */
-export const MIN_LEVEL = 23;
+export const MIN_LEVEL = 24;
 
 /**
  * The feature level that introduced each change in replicated behavior since the last release. When the minimum level
@@ -24,14 +24,7 @@ export const MIN_LEVEL = 23;
  *
  * Add each difference with the next level, so that clusters running a commit between two releases also upgrade safely.
  */
-export const since = {
-  /** The auth change `narrowToken`, with which the removal of a namespace takes grants from a token. */
-  tokenNarrowing: 24,
-  /** A status override of DOWN outlasts its instance by a year instead of a day. */
-  lastingMaintenance: 24,
-  /** The TTL check of an imported Consul service. An older member would take such a copy for a direct registration. */
-  expiringCopies: 24,
-} as const satisfies Record<string, number>;
+export const since = {} as const satisfies Record<string, number>;
 
 /** The highest feature level that this version supports. */
 export const KNOWN_LEVEL = Math.max(MIN_LEVEL, ...Object.values<number>(since));

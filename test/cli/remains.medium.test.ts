@@ -2,7 +2,7 @@
 
 import { execFileSync } from 'node:child_process';
 import { afterAll, describe, expect, it, onTestFinished, vi } from 'vitest';
-import { KNOWN_LEVEL, since } from '../../src/base/levels.js';
+import { KNOWN_LEVEL } from '../../src/base/levels.js';
 import { connect, type QuorateClient, type RemainingItem } from '../../src/client/index.js';
 import { replaySince } from '../../src/core/machine/replay-levels.js';
 import { callsIn } from '../docs/shell.js';
@@ -435,16 +435,10 @@ describe('the removal of a namespace', () => {
     expect(await client.config.removeNamespace('lab')).toMatchObject({ exists: false, access: [] });
   });
 
-  it('changes nothing if the caller may not end the access, or the cluster cannot yet', async () => {
-    const { listed, cli, client, person, config } = await lab();
+  it('changes nothing if the caller may not end the access', async () => {
+    const { listed, cli, person, config } = await lab();
     expect(await cli(`${line} --yes`, person('config write *').session)).toMatchObject({ code: 6 });
-    await client.auth.createToken('shared', { grants: ['config read lab', 'config read prod'] });
-    const level = vi.spyOn(since as { tokenNarrowing: number }, 'tokenNarrowing', 'get');
-    level.mockReturnValue(KNOWN_LEVEL + 1);
-    onTestFinished(() => level.mockRestore());
-    expect((await cli(`${line} --yes`)).errors).toMatch(/token shared of root.*cluster upgrade.*--keep-access/);
     expect(await config.get('lab/own.json')).toBeDefined();
-    await client.auth.revokeToken('shared');
     expect(await listed(`${line} --keep-access --dry-run`)).toEqual(all);
     expect(await listed(`${line} --yes`)).toEqual(kept);
   });

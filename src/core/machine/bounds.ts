@@ -54,7 +54,7 @@ export const boundsAt: BoundsAt = () => first;
 
 /** How long a drain or a weight override is kept after its instance is removed. Every deployment may leave some. */
 export const INSTANCE_OVERRIDE_RETENTION_MS = 86_400_000;
-/** The same for maintenance mode, from `since.lastingMaintenance`. A repair can take weeks. */
+/** The same for maintenance mode, from `replaySince.lastingMaintenance`. A repair can take weeks. */
 export const MAINTENANCE_RETENTION_MS = 365 * 86_400_000;
 /** How many superseded registrations an instance remembers. An older registration can take the instance over again. */
 export const MAX_FORMER_LEASES = 16;

@@ -203,4 +203,6 @@ export const replaySince = {
   derivedFromStored: 23,
   /** An instance whose IPv6 address is in brackets has a znode. */
   bracketedAddresses: 23,
+  /** A status override of DOWN outlasts its instance by a year instead of a day. */
+  lastingMaintenance: 24,
 } as const;

@@ -7,7 +7,6 @@
  */
 import { isOriginal } from '../../base/history-id.js';
 import { MEMBER } from '../../base/ids.js';
-import { MIN_LEVEL } from '../../base/levels.js';
 import type { StateMachine } from '../../core/machine/state-machine.js';
 import type { Raft } from '../../core/raft/raft.js';
 import type { Membership } from '../../core/raft/types.js';
@@ -17,8 +16,11 @@ import { encodeCommand } from '../codec/command-codec.js';
 import type { ReplicaOptions } from '../options.js';
 import { provesCluster } from '../transport/bootstrap-gate.js';
 
-/** The empty state's level has no users. This one has, and still keeps the gate closed. */
-const foundingLevel = MIN_LEVEL - 1;
+/**
+ * The empty state's level has no users. This one has, and keeps the gate closed. It does not rise with the minimum level,
+ * or a member of the previous release would serve before authentication is enabled. A cluster above it has already served.
+ */
+const foundingLevel = 22;
 
 export class Founding {
   constructor(
@@ -31,7 +33,7 @@ export class Founding {
    * of a release that gave its first entry no history ID, is not new even if it has never had a command.
    */
   isPending(machine: StateMachine): boolean {
-    if (!this.options.enableAuth || machine.level >= MIN_LEVEL || machine.hasHadCommands) return false;
+    if (!this.options.enableAuth || machine.level > foundingLevel || machine.hasHadCommands) return false;
     return machine.appliedIndex === 0 || (isOriginal(this.applied().historyId) && machine.era.restoreId === undefined);
   }
 

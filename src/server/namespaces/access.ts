@@ -1,7 +1,5 @@
 /** Finds the grants, tokens and webhook filters that end with a namespace, so that the name's next owner gets none. */
 import type { Steps } from '../../base/async/steps.js';
-import { QuorateError } from '../../base/errors.js';
-import { since } from '../../base/levels.js';
 import { visibleName } from '../../base/text/visible-name.js';
 import { wallNow } from '../../base/wall-clock.js';
 import type { Command } from '../../core/machine/commands/all.js';
@@ -74,20 +72,6 @@ export function webhookRevocations({ webhooks }: StateMachine, namespace: string
         command: { kind: 'changeWebhook', name, ...change },
       };
     });
-}
-
-/** @throws QuorateError LEVEL_NOT_KNOWN during an upgrade, if a token would have to keep some of its grants */
-export function checkRevocable({ level }: StateMachine, namespace: string, revocations: readonly Revocation[]): void {
-  if (level >= since.tokenNarrowing) return;
-  const tokens = revocations
-    .filter(({ command }) => command.kind === 'changeAuth' && command.change.action === 'narrowToken')
-    .map(({ item }) => `token ${visibleName(item.name)} of ${visibleName(item.user)}`);
-  if (tokens.length === 0) return;
-  throw new QuorateError(
-    'LEVEL_NOT_KNOWN',
-    `cannot remove ${namespace}: revoking only some grants of ${someOf(tokens)} requires feature level ${since.tokenNarrowing}; update all members and run "quorate cluster upgrade", revoke the whole token, or pass --keep-access`,
-    { namespace },
-  );
 }
 
 function changeAuth(change: AuthChange): Command {

@@ -11,7 +11,7 @@ import { type DocumentName, fullName } from '../../core/model/config-keys.js';
 import type { NamespaceContents } from '../../wire/http/namespaces.js';
 import { execute, inSteps, readBarrier } from '../call/async-call.js';
 import type { Call } from '../call/call.js';
-import { checkRevocable, grantRevocations, type Revocation, webhookRevocations } from './access.js';
+import { grantRevocations, type Revocation, webhookRevocations } from './access.js';
 import { checkRemovable } from './obstacles.js';
 import { type Survey, surveyNamespace } from './survey.js';
 
@@ -31,7 +31,6 @@ export async function removeNamespace<Res>(
   const access = [...(await grants()), ...(await webhooks())];
   try {
     await checkRemovable(call, namespace, survey);
-    checkRevocable(call.machine, namespace, access);
   } catch (thrown) {
     throw thrown instanceof QuorateError ? withRemaining(thrown, total) : thrown;
   }

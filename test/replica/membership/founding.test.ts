@@ -81,6 +81,7 @@ it('stops a leader without the hash, and the cluster stays closed', async () => 
 
 it.each([
   ['that has never had a command', {}, false],
+  ['that has served below the minimum level, without a command', { minLevel: 23, knownLevel: 23 }, false],
   ['below the minimum level', { minLevel: 1, knownLevel: 1 }, true],
 ])('leaves an existing cluster %s open, and needs no hash', async (_what, release, hasData) => {
   cluster = await MemoryCluster.start(release);

@@ -198,8 +198,8 @@ describe('GrpcTransport', () => {
       ],
       [
         'a release below the minimum feature level',
-        { maxLevel: 22 },
-        /b runs a version .* supports only feature level 22, .*: stop all members, upgrade them, and start them again/,
+        { maxLevel: 23 },
+        /b runs a version .* supports only feature level 23, .*: stop all members, upgrade them, and start them again/,
       ],
       [
         'a newer cluster',

@@ -1,7 +1,6 @@
 /** The command that changes users, roles, tokens and issuers. */
 
 import { unreachable } from '../../../base/assert.js';
-import { since } from '../../../base/levels.js';
 import { need } from '../../model/grant.js';
 import { message } from '../../model/messages/message.js';
 import type { Token } from '../../model/users.js';
@@ -112,7 +111,6 @@ const grantsNothing: ReadonlySet<AuthChange['action']> = new Set([
 export const changeAuth: CommandType<'changeAuth', ChangeAuthCommand> = {
   toMessage: ({ change }) => ({ json: JSON.stringify(change) }),
   fromMessage: ({ json }) => ({ kind: 'changeAuth', change: JSON.parse(json) as AuthChange }),
-  level: ({ change }) => (change.action === 'narrowToken' ? since.tokenNarrowing : undefined),
   /** Users manage their own password and tokens. A token may not, or it could extend its own access past its expiry. */
   missingPermission(permissions, { change }, { auth }, principal) {
     if (change.action === 'deriveToken' && change.parent === principal) return undefined;

@@ -7,13 +7,13 @@
 import { assert } from '../../../base/assert.js';
 import { type Key, NO_LEASE } from '../../../base/ids.js';
 import { objectBytes } from '../../../base/json/json-object.js';
-import { since } from '../../../base/levels.js';
 import { instanceOverrideRoots, REGISTRY_ROOT, statusOverrideKey, weightKey } from '../../model/registry-keys.js';
 import { INSTANCE_OVERRIDE_RETENTION_MS, MAINTENANCE_RETENTION_MS } from '../bounds.js';
 import type { KeyEntry } from '../kv/key-index.js';
 import { grant } from '../leases/grant.js';
 import type { Lease } from '../leases/leases.js';
 import type { Parts } from '../parts.js';
+import { replaySince } from '../replay-levels.js';
 import { parseStatusOverride, type StatusOverride, statusOverrideJson } from './instance-status-json.js';
 import { parseWeightOverride, type WeightOverride } from './instance-weight-json.js';
 
@@ -25,7 +25,7 @@ export function statusOverrideOf({ keys }: Parts, instance: Key): StatusOverride
 
 /** Sets the override in the open revision, or clears it if `override` is undefined. */
 export function setStatusOverride(parts: Parts, instance: Key, override: StatusOverride | undefined): void {
-  const isMaintenance = override?.status === 'DOWN' && parts.level >= since.lastingMaintenance;
+  const isMaintenance = override?.status === 'DOWN' && parts.level >= replaySince.lastingMaintenance;
   const retentionMs = isMaintenance ? MAINTENANCE_RETENTION_MS : INSTANCE_OVERRIDE_RETENTION_MS;
   writeRecord(parts, statusOverrideKey(instance), override && statusOverrideJson(override), retentionMs);
 }
@@ -44,7 +44,7 @@ function writeRecord(parts: Parts, key: Key, json: Uint8Array | undefined, reten
   const { keys, leases } = parts;
   const entry = keys.index.get(key);
   const lease = entry?.live ? leases.get(entry.lease) : undefined;
-  const isKept = json !== undefined && (parts.level < since.lastingMaintenance || lease?.ttlMs === retentionMs);
+  const isKept = json !== undefined && (parts.level < replaySince.lastingMaintenance || lease?.ttlMs === retentionMs);
   if (json !== undefined) keys.put(key, json, (isKept && lease ? lease : createOverrideLease(parts, retentionMs)).id);
   else if (entry?.live) keys.delete(key, entry);
   if (lease !== undefined && !isKept) leases.remove(lease);

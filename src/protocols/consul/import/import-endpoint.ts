@@ -5,7 +5,6 @@
  */
 import type * as z from 'zod';
 import type { Key } from '../../../base/ids.js';
-import { since } from '../../../base/levels.js';
 import { limits } from '../../../base/limits.js';
 import { wallNow } from '../../../base/wall-clock.js';
 import { type CheckRecord, textOfKeyPart } from '../../../core/model/agent-record.js';
@@ -168,7 +167,7 @@ class CopyWriter {
   }
 
   private expiryChecks(id: string, { Expires }: WriteBody): readonly CheckRecord[] {
-    return Expires && this.txn.machine.level >= since.expiringCopies ? [expiryCheck(id, wallNow())] : [];
+    return Expires ? [expiryCheck(id, wallNow())] : [];
   }
 
   /** Records that a service has migrated to Quorate under a different node or ID. */

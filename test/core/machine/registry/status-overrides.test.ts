@@ -1,5 +1,4 @@
 import { expect, test } from 'vitest';
-import { since } from '../../../../src/base/levels.js';
 import { replaySince } from '../../../../src/core/machine/replay-levels.js';
 import { deregister, keepAlive, leaseId, putService, range, register, revoke, setStatus, text } from '../builders.js';
 import { Driver } from '../driver.js';
@@ -252,7 +251,7 @@ test.each([
 ])('the overrides %s outlast their instance by %i days', (statuses, days) => {
   for (const early of [1, 0]) {
     const driver = new Driver(0);
-    driver.level = since.lastingMaintenance;
+    driver.level = replaySince.lastingMaintenance;
     join(driver);
     for (const status of statuses.split(' ')) driver.ok(setStatus('i1', status, operator), 'setStatus');
     driver.run(deregister('i1'));
@@ -269,7 +268,7 @@ test('maintenance from before the upgrade lasts once it is set again', () => {
   join(driver);
   driver.run(setStatus('i1', 'DOWN', operator));
   driver.run(deregister('i1'));
-  driver.level = since.lastingMaintenance;
+  driver.level = replaySince.lastingMaintenance;
   driver.ok(setStatus('i1', 'DOWN', operator), 'setStatus');
   driver.advance(30 * DAY);
   join(driver);
