@@ -72,5 +72,6 @@ test('no rule is added to a released level, or moved from one', () => {
     '21: namespaceRemoval expiredCredentials frozenRetries statedCommits evacuationFallback stormRecovery',
     '22: replacedChecks sweptRecovery unrenewedHosts revokedTokens redactedQuotes authorship heldProposals lapsedApprovals namespaceHandover',
     '23: derivedFromStored bracketedAddresses',
+    '24: lastingMaintenance',
   ]);
 });

@@ -13,6 +13,7 @@ import type { ProposalMove } from '../../../src/core/machine/commands/proposal-m
 import type { ApplyResult } from '../../../src/core/machine/types.js';
 import { agentKey, nodeKey } from '../../../src/core/model/agent-record.js';
 import { checkedTargetOf } from '../../../src/core/model/checked-target.js';
+import { parseGrant } from '../../../src/core/model/grant-text.js';
 import { message, quoting } from '../../../src/core/model/messages/message.js';
 import { instanceKey } from '../../../src/core/model/registry-keys.js';
 import { isSuspended } from '../../../src/core/model/releases/release.js';
@@ -32,6 +33,7 @@ import {
   put,
   register,
   setHealth,
+  setStatus,
   txn,
 } from '../../core/machine/builders.js';
 import { WALL } from '../../core/machine/driver.js';
@@ -351,6 +353,41 @@ function bracketedAddresses(driver: Recorder): void {
     driver.runAs(root, register(`${id}-${driver.level}`, { address, port: 1 }, '', dayMs));
 }
 
+/**
+ * From level 24, maintenance mode outlasts its instance by a year, and any other override still by a day.
+ * @param meanwhile runs before some of the overrides are set again
+ */
+function lastingMaintenance(driver: Recorder, meanwhile?: () => void): void {
+  const overrides = [['DOWN'], ['DRAINING'], ['DOWN', 'DOWN'], ['DRAINING', 'DOWN'], ['DOWN', 'DRAINING']] as const;
+  const instances = overrides.map(([first, second], at) => ({ id: `i${at}-${driver.log.length}`, first, second }));
+  const set = (id: string, status: string) => driver.ok(setStatus(id, status, { operatorName: 'ann' }), 'setStatus');
+  for (const { id, first } of instances) {
+    driver.ok(register(id, {}, '', dayMs), 'register');
+    set(id, first);
+  }
+  meanwhile?.();
+  for (const { id, second } of instances) {
+    if (second) set(id, second);
+    driver.run(deregister(id));
+  }
+  const goneAt = driver.clock;
+  for (const ms of [dayMs - 1, dayMs, 365 * dayMs - 1]) driver.advance(goneAt + ms);
+  assert(driver.machine.status().leases > 0 === driver.level >= 24, 'maintenance mode lasts from level 24');
+  driver.advance(goneAt + 365 * dayMs);
+}
+
+/** One token loses one of its grants, and another loses all. */
+function narrowedTokens(driver: Recorder): void {
+  const change = (change: AuthChange) => driver.ok({ kind: 'changeAuth', change }, 'ok');
+  const [lab, prod] = [parseGrant('config read lab'), parseGrant('config read prod')];
+  change({ action: 'addRole', role: 'reader', grants: [lab, prod] });
+  change({ action: 'addUser', user: 'api', roles: ['reader'] });
+  for (const [name, grants] of Object.entries({ narrowed: [lab, prod], emptied: [lab] })) {
+    change({ action: 'addToken', user: 'api', name, sha256: name, grants, expiresAtMs: driver.wallMs + dayMs });
+    change({ action: 'narrowToken', user: 'api', name, grants: [lab] });
+  }
+}
+
 /** A number sets the feature level. */
 type Script = readonly (number | ((driver: Recorder) => void))[];
 
@@ -367,6 +404,12 @@ const scripts: Readonly<Record<number, Script>> = {
     ...[22, enableAuthAndDiscovery, bracketedAddresses, suspendedReleases],
     (driver) => suspendedReleases(driver, () => driver.setLevel(23)),
     ...[bracketedAddresses, suspendedReleases],
+  ],
+  24: [
+    // The rule that level 24 replaced.
+    ...[23, lastingMaintenance],
+    (driver) => lastingMaintenance(driver, () => driver.setLevel(24)),
+    ...[lastingMaintenance, narrowedTokens],
   ],
 };
 
