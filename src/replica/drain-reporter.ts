@@ -71,7 +71,6 @@ export class DrainReporter {
       vanished: [...vanished],
       found: [...found],
       readers: [...readers],
-      followed: true,
     });
   }
 }

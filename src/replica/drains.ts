@@ -148,7 +148,7 @@ export class Drains {
       const last = pending.queries.get(peer);
       if (last && now - last.at < pauseMs(pending.responses.get(peer), last.sought === next.sought)) continue;
       pending.queries.set(peer, next);
-      this.send(peer, pending.token, false, Query.encode({ ...pending.query, sought, follow: true }));
+      this.send(peer, pending.token, false, Query.encode({ ...pending.query, sought }));
     }
     this.settle(pending);
   }

@@ -110,5 +110,5 @@ it('a release needs its own listing, which replaces the additions', () => {
   writeFileSync(additions, '- level: next\n  paths: [g]\n');
   expect(releaseProblems(root, '1.0.0')).toHaveLength(1);
   writeFileSync(additions, '- needsNoLevel: ""\n  paths: [g]\n');
-  expect(() => readAdditions(root)).toThrow('"level" or "needsNoLevel"');
+  expect(() => readAdditions(root)).toThrow('"level", "needsNoLevel" or "unread"');
 });

@@ -20,6 +20,7 @@ const paths = z.array(z.string()).min(1);
 const addition = z.union([
   z.strictObject({ level: z.string(), paths }),
   z.strictObject({ needsNoLevel: z.string().trim().min(1), paths }),
+  z.strictObject({ unread: z.string().trim().min(1), paths }),
 ]);
 export type Addition = z.output<typeof addition>;
 
@@ -30,7 +31,9 @@ export function readListing(root: string): Listing {
 export function readAdditions(root: string): Addition[] {
   const { data } = z.array(addition).safeParse(parse(readFileSync(path.join(root, additionsFile), 'utf8')) ?? []);
   if (data) return data;
-  throw new Error(`${additionsFile} must be a list of entries that each have "paths", and "level" or "needsNoLevel"`);
+  throw new Error(
+    `${additionsFile} must be a list of entries that each have "paths", and "level", "needsNoLevel" or "unread"`,
+  );
 }
 
 /** Writes one format per line, and removes all additions, which the listing now contains. */
@@ -52,9 +55,15 @@ export function compatibilityProblems(
   additions: readonly Addition[],
   levels: Readonly<Record<string, number>>,
 ): string[] {
-  const differences = differencesOf(released, current);
+  const all = differencesOf(released, current);
+  const unread = additions.flatMap((each) => ('unread' in each ? each.paths : []));
+  // Peer queries are never stored, so only the last release could miss a field of theirs.
+  const dropped = all.filter(
+    (each) => each.change === 'removed' && /^peer(Queries|Results)\[/.test(each.path) && unread.includes(each.path),
+  );
+  const differences = all.filter((each) => !dropped.includes(each));
   const added = differences.filter(({ change }) => change === 'added').map((each) => each.path);
-  const declared = additions.flatMap((each) => each.paths);
+  const declared = additions.flatMap((each) => ('unread' in each ? [] : each.paths));
   const undeclared = added.filter((each) => !declared.includes(each));
   const breaking = differences.filter(({ change }) => change !== 'added').map((each) => `${each.path}: ${each.change}`);
   // The new name of a renamed field is no addition to declare.
@@ -69,7 +78,10 @@ export function compatibilityProblems(
         `Do not edit ${listingFile}.`,
       ),
     ];
-  const stale = declared.filter((each) => !added.includes(each));
+  const stale = [
+    ...declared.filter((each) => !added.includes(each)),
+    ...unread.filter((each) => !dropped.some((difference) => difference.path === each)),
+  ];
   const wrongLevels = additions.flatMap((each) =>
     'level' in each && !((levels[each.level] ?? 0) > releasedLevel) ? each.level : [],
   );
@@ -88,7 +100,11 @@ export function compatibilityProblems(
         `Use a name from src/base/levels.ts whose level is above ${releasedLevel}.`,
       ),
     stale.length > 0 &&
-      lines(`${additionsFile} has paths that are no additions since ${version}:`, stale, 'Correct or remove them.'),
+      lines(
+        `${additionsFile} has paths that are no additions since ${version}, or no removals from peer queries:`,
+        stale,
+        'Correct or remove them.',
+      ),
   ].filter((problem) => problem !== false);
 }
 

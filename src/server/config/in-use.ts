@@ -38,7 +38,7 @@ export async function checkProposedDeletions(host: Host, { state, changes, terms
 async function checkUnused({ machine, replica }: Host, { namespace, key }: DocumentName): Promise<void> {
   const name = { namespace, key };
   if (machine.rules.protectedSince(name) === 0 || machine.documents.currentVersion(namespace, key) === 0) return;
-  const query = { documents: [name], revision: 0, separatePollers: true } as const;
+  const query = { documents: [name], revision: 0 };
   const { responses, unreachable: unresponsive } = await new PeerQuerier(replica, 'uptake').queryEach(() => query);
   const parts = [...responses.values()];
   const isUsed =

@@ -31,12 +31,7 @@ export function clusterConsumers(
       const { responses, unreachable } = await new PeerQuerier(replica, 'places').queryEach(() => query);
       const parts = [...responses.values()];
       const ranks = [...new Set(parts.flatMap((part) => part.places))].sort((a, b) => a - b);
-      return {
-        places: ranks,
-        samples: parts.flatMap((part) => part.samples),
-        tooMany: isTooLong(ranks),
-        silent: mayHaveClients(replica, unreachable),
-      };
+      return { places: ranks, tooMany: isTooLong(ranks), silent: mayHaveClients(replica, unreachable) };
     },
     candidates: async (query) =>
       merge(await new PeerQuerier(replica, 'candidates').queryEach(() => query), (row) => isCandidate(row, query)),

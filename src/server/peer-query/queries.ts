@@ -22,17 +22,12 @@ import type { LocalReaders, ReadersQuery } from '../config/readers/local-readers
 import type { Identities, IdentitiesQuery } from '../releases/candidate-list.js';
 import type { Ranks, RanksQuery, WatchRow } from '../releases/consumer-list.js';
 
-/** Set in queries about documents. Without it, a member of 0.11.0 includes its polling consumers in the totals. */
-export interface SeparatePollers {
-  readonly separatePollers?: true;
-}
-
 export interface PeerQueries {
   status: null;
   /** `revision` is the revision of the last change to the service or document. */
-  subscribers: { kind: WatchSubject['kind']; namespace: string; name: string; revision: number } & SeparatePollers;
+  subscribers: { kind: WatchSubject['kind']; namespace: string; name: string; revision: number };
   subscriberCounts: null;
-  uptake: AdoptionQuery & SeparatePollers;
+  uptake: AdoptionQuery;
   /** A long poll for a change of the tag in an `uptake` result. */
   adoptionChange: { revision: number; tag: string };
   load: null;

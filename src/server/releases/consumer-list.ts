@@ -75,8 +75,6 @@ export interface Coverage {
 
 export interface Ranks {
   readonly places: number[];
-  /** One instance from each of the consumers' services, which only members of 0.11.0 read. */
-  readonly samples: ConsumerInstance[];
 }
 
 export interface RanksQuery {
@@ -218,16 +216,14 @@ export function localRanks(
   polling: readonly DocumentReadScope[] = [],
 ): Ranks {
   const watching = [...subscriptions].filter(isDocumentSubscription).map(({ subject }) => subject);
-  const samples = new Map<string, string>();
   const ranks = new Set<number>();
   for (const subject of [...watching, ...polling]) {
     if (subject.namespace !== namespace || !subject.consumer) continue;
     if (!keys.some(subject.selects) || !inAudience(step.who, subject.consumer)) continue;
-    if (subject.consumer.instance !== '') samples.set(subject.consumer.service, subject.consumer.instance);
     const rank = rankOf(salt, subject.consumer, step.by);
     if (rank !== undefined && ranks.add(rank).size === maxRows()) break;
   }
-  return { places: [...ranks], samples: [...samples].map(([service, instance]) => ({ service, instance })) };
+  return { places: [...ranks] };
 }
 
 export function localCandidates(subscriptions: Subscriptions, { namespace, keys, salt, step }: RanksQuery): LocalRow[] {

@@ -137,7 +137,6 @@ describe('the consumer list', () => {
     // printf 's\0east' | sha256sum
     expect(localRanks(replica.subscribers.all, { namespace: 'prod', keys: ['a'], salt: 's', step: east })).toEqual({
       places: [0xfaf77f1358f8],
-      samples: [],
     });
     const labelled = {
       name: 'x',

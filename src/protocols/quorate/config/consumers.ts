@@ -134,7 +134,7 @@ function awaitAdoption<Res>(
   const deadline = call.waitAtMost(waitMs + limits.peerQueryMs) - limits.peerQueryMs;
   const poll = (): void =>
     call.after(
-      querier.queryEach(() => ({ ...query, separatePollers: true })),
+      querier.queryEach(() => query),
       ({ responses, unreachable }) => {
         const parts = [...responses.values()];
         const polling = adoptionOf(listedStates(parts.flatMap(({ pollers }) => pollers ?? [])), query);

@@ -34,11 +34,7 @@ export function subscriberRoutes({ replica }: Calls, index: ServiceIndex) {
       const { namespace, key: name } = input;
       call.readAt(staleRead, (machine) => {
         const revision = lastServedChange(machine, input);
-        call.settle(
-          lists
-            .queryAll({ kind: 'documents', namespace, name, revision, separatePollers: true })
-            .then(mergeSubscribers),
-        );
+        call.settle(lists.queryAll({ kind: 'documents', namespace, name, revision }).then(mergeSubscribers));
       });
     }),
     'GET /consumers/{namespace}/{key...}': json(({ waitMs = 0, ...name }, call) =>

@@ -31,7 +31,7 @@ export class Updates {
   encode(): Buffer {
     const joined = (entries: readonly Buffer[]) => entries.flatMap((entry, at) => (at === 0 ? entry : [comma, entry]));
     return Buffer.concat([
-      // The libraries of 0.11.0 report outcomes only after they have seen this flag.
+      // The flag is part of the documented response, so a program may wait for it before it reports outcomes.
       Buffer.from('{"acceptsOutcomes":true,"documents":['),
       ...joined(this.entries.documents),
       Buffer.from('],"services":['),
