@@ -8,7 +8,7 @@ import type { Random } from './random.js';
 
 /** The HTTP response header that carries the result of lineageOf(). */
 export const lineageHeader = 'quorate-cluster';
-/** The HTTP response header that carries the result of eraOf(). Members of 0.11.0 do not send it. */
+/** The HTTP response header that carries the result of eraOf(). */
 export const eraHeader = 'quorate-era';
 
 interface Ids {

@@ -50,7 +50,7 @@ export async function joinCluster(
     if (ticket === undefined) return await joinAs(cluster);
     return await joinAs({ endpoints, tls, token: ticket }).catch((error: unknown) => {
       if (!isDenied(error)) throw error;
-      // Members of 0.11.0 take a ticket for an unknown token, which would explain nothing.
+      // Only this reason comes with an explanation of what is wrong with the ticket.
       if (error.reason === 'PERMISSION_DENIED') ticketDenial = error;
       return joinAs(cluster);
     });

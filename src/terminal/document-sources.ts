@@ -1,6 +1,5 @@
 /** Reads the layers, own values and dependents of many documents in few requests. */
-import { concurrently } from '../base/async/concurrently.js';
-import { Code, QuorateError } from '../base/errors.js';
+import { QuorateError } from '../base/errors.js';
 import { limits } from '../base/limits.js';
 import { getSource } from '../client/config/layers.js';
 import type { Connection } from '../client/connection/connection.js';
@@ -23,7 +22,9 @@ export async function readSources(
   const found = new Map<ConfigDocument, DocumentSource>();
   for (let at = 0; at < versions.length; ) {
     const wanted = versions.slice(at, at + limits.pageItems);
-    const sources = await readSome(connection, wanted);
+    const documents = wanted.map(({ namespace, key, version }) => ({ namespace, key, version }));
+    // A member ends a large response early.
+    const sources = await connection.unary(getSources, { documents });
     if (sources.length === 0) throw new QuorateError('UNKNOWN', `the member returned no source for ${wanted[0]?.name}`);
     for (const [index, version] of wanted.entries()) {
       const source = sources[index];
@@ -33,16 +34,4 @@ export async function readSources(
     }
   }
   return found;
-}
-
-/** A member ends a large response early. */
-async function readSome(connection: Connection, versions: readonly ConfigDocument[]): Promise<DocumentSource[]> {
-  const documents = versions.map(({ namespace, key, version }) => ({ namespace, key, version }));
-  try {
-    return await connection.unary(getSources, { documents });
-  } catch (error) {
-    // Members of 0.11 have only GetSource.
-    if (!(error instanceof QuorateError && error.code === Code.UNIMPLEMENTED)) throw error;
-    return concurrently(documents, (document) => connection.unary(getSource, document));
-  }
 }

@@ -183,11 +183,11 @@ describe('a client', () => {
       return Buffer.concat(chunks).toString();
     };
     const respond = (at: number, staleMs: number, sha256 = 'hash') =>
-      cluster.member(at).onStream(clusterService.snapshot, (_request, stream) => {
+      cluster.member(at).onStream(clusterService.snapshot, ({ confirmWithinMs }, stream) => {
+        if (staleMs > 0 && confirmWithinMs > 0) return stream.reject('NO_QUORUM');
         stream.send({ header: { staleMs }, chunk: Buffer.from(`from ${at}`), sha256 });
         stream.end();
       });
-    // A member of 0.11.0 ignores the request to fail, and only reports its age.
     respond(0, 5_000);
     respond(1, 0);
     expect([await collected(), await collected(true)]).toEqual(['from 1', 'from 0']);

@@ -58,7 +58,7 @@ it('a backup that reaches a cut-off member comes from another one, unless it may
   network.heal(() => 1);
 });
 
-it('the last surviving member saves its data only if asked to, or for etcdctl and the CLI of 0.11.0', async () => {
+it('the last surviving member saves its data only if asked to, or for etcdctl and callers that ask for no confirmation', async () => {
   const survivor = await cluster.leader();
   const { revision } = await cluster.pinned(survivor).config.put('last/word', 'of all');
   await Promise.all(cluster.others(survivor).map((name) => cluster.kill(name)));

@@ -94,7 +94,7 @@ it('status exits with 5 if the survivor denies access to it', async () => {
       .then(() => false, Boolean),
   );
   await loseTwo(cluster);
-  // Members of 0.11.0 bootstrap beside a silent peer.
+  // With `isNew`, members bootstrap beside a silent peer.
   for (const name of ['n1', 'n2']) cluster.boot(name, { isNew: true });
   await cluster.pinned('n1').config.put('prod/new', 'other', patiently);
   cluster.boot('n3');

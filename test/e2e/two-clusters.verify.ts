@@ -1,7 +1,6 @@
 /**
  * Mistakes that let two clusters of one name meet. Each test does what the printed advice says, word for word, or
- * what the manual says under "Two clusters have met". Members that boot with `isNew` bootstrap beside a silent peer, as
- * those of 0.11.0 do.
+ * what the manual says under "Two clusters have met". Members that boot with `isNew` bootstrap beside a silent peer.
  */
 import { mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import path from 'node:path';

@@ -45,11 +45,8 @@ async function* streamFrom(
   addAbortListener(signal, stop.close);
   try {
     if (signal?.aborted) stream.cancel();
-    for await (const { header, chunk, sha256 } of stream) {
+    for await (const { chunk, sha256 } of stream) {
       waiting.cancel();
-      // A member of the previous release ignores `confirmWithinMs`.
-      if (!hasBegun && confirmWithinMs > 0 && header?.staleMs)
-        return new QuorateError('NO_QUORUM', `its data is up to ${Math.ceil(header.staleMs / 1_000)} s old`);
       hasBegun = true;
       if (chunk.length > 0) yield chunk;
       if (sha256 !== '') return sha256;

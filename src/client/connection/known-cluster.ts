@@ -29,7 +29,7 @@ export class KnownCluster {
   /**
    * Records the response of a configured endpoint, which may lead to a rebuilt cluster at any time. A member without data or
    * without a quorum does not prove that the previous cluster is gone.
-   * @param cluster see clusterOf(). The agent gets only the lineage from a member of 0.11.0.
+   * @param cluster see clusterOf()
    */
   note(address: string, cluster: string, isStale = false): void {
     const { current } = this.reports.get(address) ?? {};
@@ -44,9 +44,7 @@ export class KnownCluster {
     const namesakes = known.filter((each) => idOf(each) === idOf(cluster));
     if (namesakes.length === 0) return 'other';
     if (cluster === idOf(cluster)) return 'unknown';
-    const lineages = namesakes.filter((each) => each !== idOf(each));
-    const isSame = lineages.length === 0 || lineages.some((each) => refines(each, cluster) || refines(cluster, each));
-    return isSame ? 'same' : 'other';
+    return namesakes.every((each) => each === idOf(each)) ? 'same' : 'other';
   }
 }
 

@@ -5,7 +5,7 @@ import { errorMessage } from '../../base/thrown.js';
 import { LockState } from '../../wire/proto/gen/quorate/v1/LockState.js';
 import { type AcquireLockResponse, lockService, type ResponseHeader } from '../../wire/proto/gen/quorate.js';
 import type { Connection } from '../connection/connection.js';
-import { cancelled, reasonOf } from '../errors.js';
+import { cancelled } from '../errors.js';
 import type { CallOptions } from '../options.js';
 import type { KeepAlives } from '../registry/keep-alive.js';
 import { Waiters, waitFor } from '../waiters.js';
@@ -57,7 +57,7 @@ export class Acquisition {
     const turn = this.caller.add({ signal });
     const timer =
       timeoutMs && waits ? setLongTimeout(() => this.end(this.timeoutError(timeoutMs)), timeoutMs) : undefined;
-    this.joining = this.join(ttlMs, waits).catch((error: unknown) => this.end(this.explained(error)));
+    this.joining = this.join(ttlMs, waits).catch((error: unknown) => this.end(error));
     try {
       return await turn;
     } catch (error) {
@@ -188,11 +188,5 @@ export class Acquisition {
     const why = isTaken ? 'someone else holds it' : (failure?.message ?? 'no member with a quorum has responded');
     const message = `lock ${this.name} was not acquired${timeoutMs > 0 ? ` within ${timeoutMs} ms` : ''}: ${why}`;
     return new QuorateError('DEADLINE_EXCEEDED', message, isTaken ? { held: 'true' } : {});
-  }
-
-  private explained(error: unknown): unknown {
-    if (reasonOf(error) !== 'UNIMPLEMENTED') return error;
-    const message = `cannot acquire lock ${this.name}: this member's version has no locks; upgrade all members`;
-    return new QuorateError('UNIMPLEMENTED', message, {}, { cause: error });
   }
 }

@@ -77,8 +77,6 @@ export class LockWatch implements StreamOwner<WatchLockResponse, Stream> {
 
   onFailure({ error }: Failure, suggested: Retry): Retry {
     this.stall ??= this.connection.stalls.expectResponse({ lastError: error });
-    // During an upgrade, another member may have locks.
-    if (error.reason === 'UNIMPLEMENTED') return this.resilient.hasTriedAll ? 'rejected' : 'elsewhere';
     if (suggested === 'rejected') this.listener.onRejected(error);
     return suggested;
   }

@@ -93,7 +93,7 @@ function lineageIn({ headers }: IncomingMessage): string | undefined {
 }
 
 function clusterIn(response: IncomingMessage): string | undefined {
-  return response.headers[eraHeader]?.toString() ?? lineageIn(response);
+  return response.headers[eraHeader]?.toString();
 }
 
 /** Whether a proxy in front of the members accepts no plain text. A member's own rejection has a reason. */

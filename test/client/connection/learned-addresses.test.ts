@@ -285,12 +285,12 @@ it('keeps a lineage until a configured endpoint with data and a quorum reports a
   expect(verdicts()).toEqual(['other', 'same', 'unknown', 'other']);
 });
 
-it('compares eras where both sides name one, and otherwise lineages', () => {
+it('tells the eras of one lineage apart', () => {
   const known = new KnownCluster();
-  const verdicts = () => ['9-1-a', '9-1-b', '9-1', '9-2-a', '9'].map((each) => known.verdictOn(each));
-  known.note('a', '9-1');
-  expect(verdicts()).toEqual(['same', 'same', 'same', 'other', 'unknown']);
+  const verdicts = () => ['9-1-a', '9-1-b', '9-2-a', '9'].map((each) => known.verdictOn(each));
+  known.note('a', '9');
+  expect(verdicts()).toEqual(['same', 'same', 'same', 'same']);
   known.note('a', '9-1-a', true);
-  known.note('a', '9-1');
-  expect(verdicts()).toEqual(['same', 'other', 'same', 'other', 'unknown']);
+  known.note('a', '9');
+  expect(verdicts()).toEqual(['same', 'other', 'other', 'unknown']);
 });

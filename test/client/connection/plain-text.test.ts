@@ -16,7 +16,7 @@ import { transports } from './http2-server.js';
 
 /** The resolver turns this into 127.0.0.1 without a query, but to a client it is a host name like any other. */
 const beyondLoopback = (address: string) => address.replace('127.0.0.1', '0x7f000001');
-/** As members of 0.11.0 word it. */
+/** As members word it. */
 const refusal = 'this connection does not use TLS, and this port accepts plaintext only from addresses in tls.plain';
 
 let cluster: FakeCluster;

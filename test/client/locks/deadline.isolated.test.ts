@@ -126,13 +126,6 @@ it('keeps its place when the watch breaks', async () => {
   expect(releases).toBe(0);
 });
 
-it('says to upgrade a member without locks', async () => {
-  await expect(cluster.client().lock('cron')).rejects.toMatchObject({
-    reason: 'UNIMPLEMENTED',
-    message: expect.stringContaining('upgrade all members'),
-  });
-});
-
 it('ends the wait for release() at an abort, without an error', async () => {
   const { lock } = await start(HELD);
   cluster.member(0).onUnary(lockService.release, (_, call) => void setTimeout(() => call.fail(13, 'broken'), 100));

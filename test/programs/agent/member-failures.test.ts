@@ -107,16 +107,17 @@ it('returns to a load balancer from learned addresses that have never responded'
 });
 
 it.each([
-  ['lineage', lineageHeader, '9-1', '9-2'],
-  ['era', eraHeader, '9-1-a', '9-1-b'],
-])('sends a learned address only probes, until it shows the %s of a configured one', async (_, header, own, other) => {
+  ['lineage', '9-2', '9-2-a'],
+  ['era', '9-1', '9-1-b'],
+])('sends a learned address only probes, until it shows the %s of a configured one', async (_, lineage, era) => {
   const requests: string[] = [];
-  const lineage = { [lineageHeader]: '9-1', [header]: other };
-  const tunnel = await fakeMember(() => 200, {}, { ...lineage, [header]: own });
+  const own = { [lineageHeader]: '9-1', [eraHeader]: '9-1-a' };
+  const shown = { [lineageHeader]: lineage, [eraHeader]: era };
+  const tunnel = await fakeMember(() => 200, {}, own);
   const learned = await fakeMember(
     ({ url, headers }) => requests.push(`${url} ${headers.authorization}`) && 200,
     {},
-    lineage,
+    shown,
   );
   const members = connectTo(tunnel);
   const heartbeat = () => members.put('internal/agent/heartbeat/a', { authorization: 'secret' }, '', 60_000);
@@ -130,7 +131,7 @@ it.each([
   members.avoid(tunnel);
   expect([members.current, members.count]).toEqual([tunnel, 1]);
 
-  lineage[header] = own;
+  Object.assign(shown, own);
   await until('the address has been probed again', () => {
     members.avoid(tunnel);
     return members.current === learned;

@@ -1,7 +1,6 @@
 /** The work of an apply depends on what it changes, and sharing that work hides no concurrent change. */
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { Parser } from 'yaml';
-import { QuorateError } from '../../../src/base/errors.js';
 import {
   configService,
   directoryService,
@@ -59,15 +58,6 @@ it('reads own values that do not fit into one response', async () => {
     { documents: { length: 3 } },
     { documents: [{ key: 'app/2.yaml' }] },
   ]);
-});
-
-it('reads one source at a time from a member of the last release', async () => {
-  const site = await startWithFiles(3);
-  const { of } = recordCalls(({ method }) =>
-    method === configService.getSources ? Promise.reject(new QuorateError('UNIMPLEMENTED', 'unknown')) : undefined,
-  );
-  await site.converge();
-  expect(of(configService.getSource).length).toBeGreaterThan(0);
 });
 
 type Site = Awaited<ReturnType<typeof startSite>>;

@@ -91,7 +91,7 @@ function withPreview(
       terminal.write(`back to ${formatInstant(plan.toMs)} (${relateInstant(plan.toMs, Date.now())}):\n`);
     return plan;
   };
-  // Members of 0.11.0 do not reject this themselves.
+  // Members do not reject the preview, and their rejection of the rollback would come after the confirmation.
   const objection = ({ steps }: UndoPlan) =>
     options.to === undefined ? repeatedRollback({ namespace, key }, steps) : undefined;
   const flags = { ...options, force: options.replace, isWide: isFolder, isRollback: true, objection };

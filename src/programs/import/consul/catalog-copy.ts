@@ -185,7 +185,6 @@ export class CatalogCopy {
     const { node, service, isMonitored } = entry;
     if (markers.get(key) !== 'copy' || !(isMonitored || entries.get(key)?.expires)) return;
     const body = { Verb: 'renew', Node: node.Node, Service: { ID: service.ID }, Expires: isMonitored };
-    // A member of the last release rejects the verb, but its copies do not expire.
     await this.cluster.put(importPath, JSON.stringify(body));
   }
 
