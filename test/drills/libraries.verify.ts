@@ -17,7 +17,7 @@ beforeAll(async () => {
 afterAll(() => removeDirectory(directory));
 
 it('planned changes fail no request, and failures end soon after a crash', async () => {
-  expect(await runDiscoveryDrill(installed.map(libraryConsumer), 3)).toEqual([]);
+  expect(await runDiscoveryDrill(installed.map(libraryConsumer))).toEqual([]);
 });
 
 it('no bad value gets past its canary, and every good one is promoted', async () => {
