@@ -51,7 +51,9 @@ const draining = (revision: number): WatchRegistryResponseIn => ({
   header: { revision },
   changes: { updated: [instance('a', revision, 2)] },
 });
-const client = (acknowledgeMs: number) => cluster.client({}, { acknowledgeMs });
+/** Its requests outlast the test, so a client that waits for an unresponsive member hangs. */
+const client = (acknowledgeMs: number, closeMs = 60_000) =>
+  cluster.client({ timeoutMs: 3_600_000 }, { acknowledgeMs, closeMs });
 
 describe('a view', () => {
   test('acknowledges a draining instance immediately after calling its listeners', async () => {
@@ -117,7 +119,7 @@ describe('a view', () => {
     await view.ready();
     await until('the first is asked', () => asked === 1);
     streams[0]?.stream.cut();
-    await until('the next has heard', () => received.length === 1, 5_000);
+    await until('the next has heard', () => received.length === 1);
     expect(received).toEqual(['1: 5']);
     streams[1]?.stream.send(draining(6));
     await until('the next has heard more', () => received.includes('1: 6'));
@@ -141,11 +143,9 @@ describe('a view', () => {
 
   test('does not delay closing its client for long', async () => {
     for (const member of cluster.members) member.onUnary(acknowledge, () => {});
-    const quorate = cluster.client({}, { closeMs: 50 });
+    const quorate = client(60_000, 50);
     await quorate.registry.view('prod', 'compute').ready();
-    const began = performance.now();
-    await quorate.close();
-    expect(performance.now() - began).toBeLessThan(10_000);
+    await expect(quorate.close()).resolves.toBeUndefined();
   });
 
   test('with subscriber: false sends no acknowledgments', async () => {

@@ -46,7 +46,7 @@ const outcome = (call: Promise<unknown>) =>
   );
 const put = (who: QuorateClient) => outcome(who.config.put('prod/a', '1'));
 const endSessions = () => root.auth.setPassword(ann.password, { user: 'ann' });
-const soon = <T>(look: () => T) => expect.poll(look, { timeout: 10_000, interval: 10 });
+const soon = <T>(look: () => T) => expect.poll(look, { interval: 10 });
 
 beforeEach(async () => {
   folder = mkdtempSync(path.join(tmpdir(), 'quorate-login-'));

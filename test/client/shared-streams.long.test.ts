@@ -12,9 +12,9 @@ let users: Users;
 let root: QuorateClient;
 const clients: QuorateClient[] = [];
 
-function client(token: string): QuorateClient {
+function client(token: string, settingsMs = 30_000): QuorateClient {
   const tuning = { membersMs: Number.POSITIVE_INFINITY, deniedMs: 10, mergeMs: 5, acknowledgeMs: 5, progressMs: 2_000 };
-  const made = connectWith({ endpoints: `127.0.0.1:${api.server.port}`, token }, tuning);
+  const made = connectWith({ endpoints: `127.0.0.1:${api.server.port}`, token }, { ...tuning, settingsMs });
   clients.push(made);
   return made;
 }
@@ -62,12 +62,13 @@ test('an invalid name or a missing permission fails only its own view', async ()
 
 test("load balancers on one stream each get their service's settings at once", async () => {
   await root.registry.putService('prod', 'a', { policy: 'pick_first' });
-  const [a, b] = ['a', 'b'].map((name) => watchService(root.registry, 'prod', name).service);
-  await Promise.all([a?.ready(), b?.ready(), root.registry.view('prod', 'plain').ready()]);
+  // This client does not poll the settings again during the test.
+  const { registry } = client(users.token('root', 'balancer', ['admin']), 3_600_000);
+  const [a, b] = ['a', 'b'].map((name) => watchService(registry, 'prod', name).service);
+  await Promise.all([a?.ready(), b?.ready(), registry.view('prod', 'plain').ready()]);
   expect(streams()).toEqual(['a,b,plain']);
   await root.registry.putService('prod', 'b', { policy: 'least_request' });
-  // Polling would take over 20 s.
-  await expect.poll(() => [a?.policy, b?.policy], { timeout: 15_000 }).toEqual(['pick_first', 'least_request']);
+  await soon(() => [a?.policy, b?.policy]).toEqual(['pick_first', 'least_request']);
 });
 
 test('views that open and close amid changes see each change once, and end up on one stream', async () => {

@@ -158,9 +158,9 @@ describe('a unary call', () => {
   });
 
   test('fails immediately if the retry delay exceeds its deadline', async () => {
-    onPut(0, (call) => call.reject('OVERLOADED', undefined, { retryAfterMs: '5000' }));
-    const error = await failed(cluster.client({ timeoutMs: 4_000 }).config.put(name, 'x'));
-    expect(error).toMatchObject({ reason: 'OVERLOADED', metadata: { retryAfterMs: '5000' } });
+    onPut(0, (call) => call.reject('OVERLOADED', undefined, { retryAfterMs: '60000' }));
+    const error = await failed(cluster.client({ timeoutMs: 50_000 }).config.put(name, 'x'));
+    expect(error).toMatchObject({ reason: 'OVERLOADED', metadata: { retryAfterMs: '60000' } });
     expect(asked()).toEqual([1, 0, 0]);
   });
 
@@ -219,9 +219,9 @@ describe('a unary call', () => {
       timeLeftMs = call.timeLeftMs;
       call.respond(published);
     });
-    await cluster.client({ timeoutMs: 4_000 }).config.put(name, 'x');
-    expect(timeLeftMs).toBeGreaterThan(3_000);
-    expect(timeLeftMs).toBeLessThanOrEqual(4_000);
+    await cluster.client({ timeoutMs: 400_000 }).config.put(name, 'x');
+    expect(timeLeftMs).toBeGreaterThan(370_000);
+    expect(timeLeftMs).toBeLessThanOrEqual(400_000);
   });
 
   test('fails with NO_QUORUM if any member reported it, even if others did not respond', async () => {

@@ -76,7 +76,7 @@ describe('a flipped byte', () => {
     await restart();
     expect(await cluster.signal(follower, 'SIGTERM')).toBe(ExitCode.OK);
     await flip('ldb');
-    const load = new Workload(othersThan(follower), 2);
+    const load = new Workload(othersThan(follower), 2, 'load', 60_000);
     cluster.boot(follower);
     await expectRecovery(load);
     expect(load.failures).toEqual([]);
@@ -86,7 +86,7 @@ describe('a flipped byte', () => {
   it('in a write-ahead log loses the later entries, which are restored from the other members', async () => {
     expect(await cluster.signal(follower, 'SIGTERM')).toBe(ExitCode.OK);
     await flip('log');
-    const load = new Workload(othersThan(follower), 2);
+    const load = new Workload(othersThan(follower), 2, 'load', 60_000);
     cluster.boot(follower);
     const directory = cluster.dataDirectory(follower);
     await until('the damaged log is put aside', async () => (await readdir(directory)).includes('aside'));

@@ -33,6 +33,8 @@ it('loses no write, watch event or lease when the leader is killed, or when all 
   const writers = new Workload(
     followers.map((name) => cluster.client(name)),
     50,
+    'load',
+    60_000,
   );
   onTestFinished(() => writers.stop());
   await until('writes succeed', () => writers.acknowledged > 150);

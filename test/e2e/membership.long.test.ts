@@ -27,13 +27,13 @@ async function untilVoters(...names: string[]): Promise<void> {
 describe('under load', () => {
   it('the cluster grows from 1 to 3 to 5 members and shrinks to 3, despite a kill, without failures or data loss', async () => {
     cluster = await TestCluster.start({ members: 1, timers: 'patient' });
-    const first = new Workload([cluster.client('n1')], 8, 'first');
+    const first = new Workload([cluster.client('n1')], 8, 'first', 60_000);
     const loads = [first];
     await until('writes flow', () => first.acknowledged > 100);
     await cluster.join('n2');
     await cluster.join('n3');
     await untilVoters('n1', 'n2', 'n3');
-    const second = new Workload([cluster.client('n2', 'n3', 'n1')], 8, 'second');
+    const second = new Workload([cluster.client('n2', 'n3', 'n1')], 8, 'second', 60_000);
     loads.push(second);
     await cluster.join('n4');
     await cluster.join('n5');

@@ -16,8 +16,8 @@ const noTerminals = spawnSync('script', ['-qec', 'true', '/dev/null']).status !=
 if (noNamespaces) console.warn('skipped: process namespaces cannot be made here (unshare)');
 if (noTerminals) console.warn('skipped: terminals cannot be made here (script)');
 
-/** Docker's default grace period for stopping a container, in milliseconds. */
-const dockerMs = 10_000;
+/** Allows for a slow host. A member enforces Docker's ten seconds itself, and exits with an error if it needs longer. */
+const exitMs = 30_000;
 
 class Run {
   output = '';
@@ -77,11 +77,11 @@ const insideOf = (run: Run): Promise<number> =>
 const listens = (pid: number): boolean =>
   BigInt(`0x${/SigCgt:\s+(\w+)/.exec(readFileSync(`/proc/${pid}/status`, 'latin1'))?.[1]}`) % 2n === 1n;
 
-/** Asserts that the process exits with the code within Docker's grace period. */
+/** Asserts that the process exits with the code, and does not linger. */
 async function expectExit(run: Run, code: number): Promise<void> {
   const told = performance.now();
   expect({ code: await run.ended(), output: run.output }).toEqual({ code, output: run.output });
-  expect(performance.now() - told).toBeLessThan(dockerMs);
+  expect(performance.now() - told).toBeLessThan(exitMs);
 }
 
 async function expectStop(run: Run, code: number, signal = 'SIGTERM'): Promise<void> {

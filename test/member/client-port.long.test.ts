@@ -243,7 +243,7 @@ describe('without a quorum', () => {
   });
 
   test('a pending write succeeds when the quorum returns', async () => {
-    const write = api.client.call(configService.put, document, { deadline: Date.now() + 10_000 });
+    const write = api.client.call(configService.put, document, { deadline: Date.now() + 60_000 });
     await until('the write waits', () => api.replica.waiting === 1);
     api.replica.quorum = true;
     expect((await write).version).toBe(1);

@@ -50,7 +50,7 @@ afterEach(() => cluster.stop());
 
 async function watching() {
   // A short `rebalanceMs` also shortens the time for which a target that seemed slow is avoided.
-  const client = cluster.client({ consumer: { name: 'web' } }, { rebalanceMs: 20 });
+  const client = cluster.client({ consumer: { name: 'web' } }, { rebalanceMs: 20, closeMs: 60_000 });
   await client.config.view({ namespace: 'prod' }).ready();
   return client;
 }

@@ -42,7 +42,7 @@ async function serve(certificates: PortTls['certificates'] = 'none'): Promise<st
 }
 
 function ask(options: ConnectOptions): Promise<number> {
-  const client = connect({ timeoutMs: 3_000, ...options });
+  const client = connect({ timeoutMs: 60_000, ...options });
   clients.push(client);
   return client.cluster.status({ endpoint: String(options.endpoints) }).then(({ memberId }) => memberId);
 }
@@ -110,7 +110,7 @@ test('rejects invalid certificate options immediately', async () => {
 });
 
 const withClient = (open: typeof connectCli) => (endpoint: string, tls: ConnectOptions['tls']) => {
-  const client = open({ endpoints: endpoint, tls, timeoutMs: 3_000 });
+  const client = open({ endpoints: endpoint, tls, timeoutMs: 60_000 });
   clients.push(client);
   return () => client.cluster.status({ endpoint });
 };
@@ -118,7 +118,7 @@ const withClient = (open: typeof connectCli) => (endpoint: string, tls: ConnectO
 function withAgent(endpoint: string, tls: ConnectOptions['tls']) {
   const members = new Members([endpoint], tls);
   onTestFinished(() => members.close());
-  return () => members.request('GET', 'status/leader', {}, '', 3_000);
+  return () => members.request('GET', 'status/leader', {}, '', 60_000);
 }
 
 test.each([

@@ -422,7 +422,7 @@ describe('targets', () => {
     expect(() => new other.Client(target, other.credentials.createInsecure())).not.toThrow();
     register(other);
     const client = new other.Client(target, other.credentials.createInsecure());
-    const ask = () => call(client, {}, 10_000, new other.Metadata());
+    const ask = () => call(client, {}, 30_000, new other.Metadata());
     try {
       expect(['a', 'b']).toContain(await ask());
       for (const provider of service.providers) service.unlist(provider);

@@ -184,7 +184,7 @@ export class FakeService {
 export function call(
   client: Client,
   headers: Record<string, string> = {},
-  timeoutMs = 10_000,
+  timeoutMs = 30_000,
   metadata = new Metadata(),
 ): Promise<string> {
   for (const [key, value] of Object.entries(headers)) metadata.set(key, value);

@@ -209,7 +209,7 @@ describe('register with retryInBackground', () => {
     expect([registration.state, registration.lease]).toEqual(['lost', '']);
     failure = undefined;
     await until('it is registered', () => registration.state === 'registered');
-    await registration.close();
+    await registration.close({ timeoutMs: 60_000 });
     expect([states, deregistered]).toEqual([['lost', 'registered', 'closed'], ['ab']]);
   });
 

@@ -11,8 +11,8 @@ const ttlMs = 450;
 
 describe('a registration', () => {
   let cluster: FakeCluster;
-  /** Lease expiry times, shared by all fake members as if replicated. */
-  let leases: Map<string, number>;
+  /** The leases of all fake members. Only a test ends one: test/sim/client checks that renewals come in time. */
+  let leases: Set<string>;
   let granted: RegisterRequest[];
   let deregistered: DeregisterRequest[];
   let renewals: { position: number; lease: string }[];
@@ -20,7 +20,7 @@ describe('a registration', () => {
 
   beforeEach(async () => {
     cluster = await FakeCluster.start(3);
-    leases = new Map();
+    leases = new Set();
     granted = [];
     deregistered = [];
     renewals = [];
@@ -33,7 +33,7 @@ describe('a registration', () => {
           return;
         }
         const lease = request.lease || (0xa0 + granted.length).toString(16);
-        leases.set(lease, performance.now() + request.ttlMs);
+        leases.add(lease);
         call.respond({ header: { revision: granted.length }, lease, ttlMs: request.ttlMs || ttlMs });
       });
       member.onUnary(registryService.deregister, (request, call) => {
@@ -50,9 +50,7 @@ describe('a registration', () => {
     cluster.member(position).onKeepAlive(({ lease }, stream) => {
       streams.add(stream);
       renewals.push({ position, lease });
-      const alive = (leases.get(lease) ?? 0) > performance.now();
-      if (alive) leases.set(lease, performance.now() + ttlMs);
-      stream.write({ lease, ttlMs: alive ? ttlMs : 0 });
+      stream.write({ lease, ttlMs: leases.has(lease) ? ttlMs : 0 });
     });
   }
 
@@ -168,7 +166,7 @@ describe('a registration', () => {
       else call.respond({ lease: 'bb', ttlMs });
     });
     leases.clear();
-    leases.set('bb', Number.POSITIVE_INFINITY);
+    leases.add('bb');
     await until('it has re-registered', () => registration.state === 'reregistered');
     expect(registration.lease).toBe('bb');
   });
@@ -216,7 +214,7 @@ describe('a registration', () => {
   });
 
   test('is removed when the client is closed', async () => {
-    const client = cluster.client();
+    const client = cluster.client({}, { closeMs: 60_000 });
     await client.registry.register(instance, { ttlMs });
     await client.close();
     expect(deregistered).toHaveLength(1);
@@ -326,7 +324,7 @@ describe('a registration', () => {
       if (sent.length > 1) respond();
     });
     leases.clear();
-    leases.set('dd', Number.POSITIVE_INFINITY);
+    leases.add('dd');
     await until('re-registration has started', () => respond);
     const update = registration.update({ weight: 8 });
     respond?.();
@@ -347,13 +345,13 @@ describe('a registration', () => {
           const lease = request.lease || (0xa0 + granted.length).toString(16);
           if (answerLater && request.lease === '') {
             later = () => {
-              leases.set(lease, performance.now() + request.ttlMs);
+              leases.add(lease);
               call.respond({ lease, ttlMs });
             };
           } else if (request.instance?.zone === 'wrong') call.reject('INVALID_FIELD');
           else if (request.lease !== '' && !leases.has(request.lease)) call.reject('LEASE_NOT_FOUND');
           else {
-            leases.set(lease, performance.now() + request.ttlMs);
+            leases.add(lease);
             call.respond({ lease, ttlMs: request.ttlMs || ttlMs });
           }
         });

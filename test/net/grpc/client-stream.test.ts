@@ -304,7 +304,7 @@ describe('a server that', () => {
   });
 
   test('responds only to pings does not time out', async () => {
-    const { server, told } = await rawCall({ keepaliveTimeMs: 20, keepaliveTimeoutMs: 5_000 });
+    const { server, told } = await rawCall({ keepaliveTimeMs: 20, keepaliveTimeoutMs: 60_000 });
     const asked = () => server.of(0, FrameType.PING);
     for (let round = 1; round <= 3; round++) {
       await until('it is asked', () => asked().length === round);

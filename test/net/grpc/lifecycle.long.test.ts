@@ -210,10 +210,12 @@ describe('a deadline', () => {
   });
 
   test('is passed to handlers as a wall-clock time in milliseconds', async () => {
+    const sentAt = Date.now();
     client.send(request(1, '/test/Wait', hello, { 'grpc-timeout': '2M' }), request(3, '/test/Wait', hello));
     await until('the calls have arrived', () => methods.waiting.length === 2);
     const [first, second] = methods.waiting.map(({ call }) => call.deadline);
-    expect(Math.abs((first ?? 0) - Date.now() - 120_000)).toBeLessThan(10_000);
+    expect(first).toBeGreaterThanOrEqual(sentAt + 120_000);
+    expect(first).toBeLessThanOrEqual(Date.now() + 120_000);
     expect(second).toBe(Number.POSITIVE_INFINITY);
   });
 });

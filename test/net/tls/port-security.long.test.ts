@@ -103,7 +103,7 @@ describe('a port with TLS', () => {
     const port = await open({});
     const socket = connect(port, '127.0.0.1');
     socket.on('error', () => undefined).write(Buffer.of(0x16, 3, 1));
-    await until('it is closed', () => socket.destroyed, 10_000);
+    await until('it is closed', () => socket.destroyed);
     expect(log.lines).toEqual([expect.stringMatching(/127.0.0.1:\d+ did not complete the TLS handshake in time/)]);
   });
 

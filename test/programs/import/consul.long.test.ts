@@ -27,7 +27,7 @@ const serversOf = ({ api }: ConsulApi) => ({ endpoints: [`127.0.0.1:${api.server
 const run = (options: { prefix?: string; follow?: boolean } = {}) =>
   importConsul(
     { servers: serversOf(consul), prefix: '', follow: false, state: path.join(directory, 'state.json'), ...options },
-    { ...serversOf(cluster), tlsEnvironment: {}, timeoutMs: 5_000, format: 'json', settingsFile: undefined },
+    { ...serversOf(cluster), tlsEnvironment: {}, timeoutMs: 60_000, format: 'json', settingsFile: undefined },
     terminal,
   );
 const keysOf = async (side: ConsulApi) =>

@@ -168,7 +168,7 @@ it.each(['', 'a'])('notifies chokidar of each change when it watches conf/%s', a
     // chokidar drops a change that comes within 50 ms of the one before.
     await pause(100);
     await apply({ a: value, b: '0' });
-    await expect.poll(() => seen, { timeout: 20_000 }).toBe(value);
+    await expect.poll(() => seen).toBe(value);
   }
 });
 

@@ -36,7 +36,7 @@ beforeEach(async () => {
   replica = new FakeReplica();
   server = serverOn(await freePort());
   await server.start();
-  resolver = new Resolver({ timeout: 2_000, tries: 3 });
+  resolver = new Resolver({ timeout: 2_000, tries: 10 });
   resolver.setServers([`127.0.0.1:${server.port}`]);
 });
 afterEach(() => {

@@ -9,8 +9,6 @@ import { freePorts } from '../../support/ports.js';
 import { until } from '../../support/until.js';
 import type { Store } from './store.js';
 
-const startMs = 20_000;
-
 /** Returns the reason for skipping comparisons, or undefined if etcd and etcdctl are installed. */
 export function missingEtcd(): string | undefined {
   const missing = ['etcd', 'etcdctl'].filter((program) => spawnSync(program, ['--version']).error);
@@ -63,7 +61,7 @@ export class EtcdCluster implements Store {
           ...(flags?.(`http://${clients[i]}`) ?? []),
         ]);
       });
-      for (const client of clients) await until(`etcd at ${client} is healthy`, () => isHealthy(client), startMs);
+      for (const client of clients) await until(`etcd at ${client} is healthy`, () => isHealthy(client));
     } catch (error) {
       await cluster.stop();
       throw new Error(`etcd did not start:\n${cluster.output}`, { cause: error });

@@ -3,7 +3,7 @@ import { Client, type ClientDuplexStream, Metadata, type ServiceError } from '@g
 import { secureChannel } from '../../../src/client/connection/grpc-js-transport.js';
 import type { Message, Method } from '../../../src/wire/proto/schema.js';
 
-const callMs = 15_000;
+const callMs = 30_000;
 const messageBytes = 64 * 1024 * 1024;
 const passThrough = (bytes: Buffer): Buffer => bytes;
 

@@ -37,7 +37,7 @@ it('releases to a label, lists who has which version, and takes it back', async 
     manual: true,
   });
   await have(followers, 'canary', 'stable');
-  expect((await config.consumers(document, { waitMs: 10_000 })).consumers).toMatchObject([
+  expect((await config.consumers(document, { waitMs: 60_000 })).consumers).toMatchObject([
     { name: 'shop@10.0.0.1', current: true, version: 2, release: release.id },
     { name: 'second', current: true, version: 1, release: 0 },
   ]);
@@ -53,7 +53,7 @@ it('releases to one client, and promotes to all', async () => {
   await until('one has it', () => followers.filter(({ content }) => content === 'canary').length === 1);
   await config.releases.promote(release);
   await have(followers, 'canary', 'canary', 'canary');
-  expect(await config.consumers(document, { waitMs: 10_000 })).toMatchObject({ total: 3, current: 3 });
+  expect(await config.consumers(document, { waitMs: 60_000 })).toMatchObject({ total: 3, current: 3 });
 });
 
 it('counts a client as up to date only once it reports the MD5', async () => {

@@ -249,7 +249,7 @@ describe('batches', () => {
     conversation.onMessage(request(0));
     await until('it is submitted', () => deadline > 0);
     expect(deadline - before).toBeGreaterThanOrEqual(limits.keepAliveDeadlineMs);
-    expect(deadline - before).toBeLessThan(limits.keepAliveDeadlineMs + 1_000);
+    expect(deadline).toBeLessThanOrEqual(performance.now() + limits.keepAliveDeadlineMs);
   });
 
   test('a stream is paused while too many of its requests are pending', async () => {

@@ -96,7 +96,7 @@ export class AdsClient {
 
   /** Returns the next response without answering it. */
   async next(): Promise<Received> {
-    await until('an xDS response arrives', () => this.unread.length > 0 || this.status !== undefined, 20_000, 2);
+    await until('an xDS response arrives', () => this.unread.length > 0 || this.status !== undefined, 60_000, 2);
     const response = this.unread.shift();
     if (!response) throw new Error(`the stream ended: ${this.status?.details}`);
     return response;

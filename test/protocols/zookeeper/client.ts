@@ -20,7 +20,7 @@ export function dial(address: string): Socket {
 export function sendFourLetterWord(address: string, word: string): Promise<string> {
   const socket = dial(address);
   // A real ZooKeeper that is still starting may neither respond nor close the connection.
-  socket.setTimeout(15_000, () => socket.destroy(new Error(`${address} did not respond to ${word}`)));
+  socket.setTimeout(30_000, () => socket.destroy(new Error(`${address} did not respond to ${word}`)));
   socket.write(word);
   return text(socket);
 }

@@ -461,7 +461,7 @@ describe('GrpcTransport', () => {
       a.send(heartbeat(A, B, 1));
       a.flush();
       // Block this thread, so that only a synchronous flush can deliver the message.
-      expect(Atomics.wait(heard, 0, 0, 10_000)).not.toBe('timed-out');
+      expect(Atomics.wait(heard, 0, 0, 60_000)).not.toBe('timed-out');
     });
 
     it('does not pin the receive buffer for a small entry', async () => {

@@ -201,7 +201,7 @@ describe('members with certificates', () => {
       a.send(heartbeat(A, B, round));
       await until('it has arrived', () => heard.rounds.includes(round));
     }
-    await until('all are closed', () => open.every(({ destroyed }) => destroyed), 20_000);
+    await until('all are closed', () => open.every(({ destroyed }) => destroyed));
     expect(a.isConnected(B) && b.isConnected(A)).toBe(true);
   });
 });

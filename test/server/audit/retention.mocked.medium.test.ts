@@ -102,7 +102,8 @@ it.each(['stopped', 'killed'] as const)('a member that was %s cuts its log witho
   const member = await oversized(end);
   member.replica.quorum = false;
   member.audit.start();
-  await vi.waitFor(() => expect(bytesOf(member)).toBeLessThan(retained.most), 20_000);
+  // The deadline is shorter than the minute until the next periodic check.
+  await vi.waitFor(() => expect(bytesOf(member)).toBeLessThan(retained.most), 30_000);
   expect(member.text).toContain('new-1023-');
   member.replica.quorum = true;
   expect(await findings(member)).toEqual([]);

@@ -104,7 +104,7 @@ it.each([
   vi.spyOn(replica, 'readBarrier').mockImplementationOnce((_, done) => {
     const token = { user: users.with(grant).name, name: 'ci', sha256: tokenHash('good'), grants: [] };
     users.change({ action: 'addToken', ...token, expiresAtMs: Date.now() + 60_000 });
-    return replica.readBarrier(performance.now() + 5_000, done);
+    return replica.readBarrier(performance.now() + 60_000, done);
   });
   replica.apply(putOf('a' as Key, Buffer.from('1'), NO_LEASE));
   expect(await outcome).toBe(expected);

@@ -1,7 +1,8 @@
 import { setImmediate } from 'node:timers/promises';
-import { expect, test, vi } from 'vitest';
+import { expect, test } from 'vitest';
 import type { Principal } from '../../../src/base/ids.js';
 import { LongWork } from '../../../src/server/call/long-work.js';
+import { until } from '../../support/until.js';
 
 /** Blocks the CPU for at least one millisecond. */
 function work(): void {
@@ -52,6 +53,6 @@ test('gives each user the same number of steps, however many requests they have'
   for (let i = 0; i < 50; i++) longWork.add(stepOf('many'), 10 as Principal);
   steps.many = 0;
   longWork.add(stepOf('one'), 11 as Principal);
-  await vi.waitUntil(() => steps.one >= 100);
+  await until('the single job has finished', () => steps.one >= 100);
   expect(steps.many).toBeLessThanOrEqual(101);
 });

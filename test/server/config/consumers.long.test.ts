@@ -15,11 +15,12 @@ import { zoneReleases } from './zone-releases.js';
 
 const { quorate, api, address } = workplace();
 const { put, release, go } = zoneReleases(() => api().replica);
-const soon = <T>(read: () => T) => expect.poll(read, { timeout: 20_000, interval: 5 });
+const soon = <T>(read: () => T) => expect.poll(read, { interval: 5 });
 const digits = z.record(z.string(), z.string().regex(/^\d+$/, 'no number'));
 const chosen = { name: 'e1', zone: 'east' };
 const instance = { namespace: 'prod', service: 'web', id: 'w1', address: '127.0.0.1', port: 80 };
-const waitMs = 20_000;
+/** Outlasts the test, so a wait must end because the consumers have responded. */
+const waitMs = 300_000;
 const clients: QuorateClient[] = [];
 
 beforeEach(() => {

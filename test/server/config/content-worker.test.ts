@@ -3,6 +3,7 @@ import { expect, it, onTestFinished, vi } from 'vitest';
 import { limits } from '../../../src/base/limits.js';
 import { ContentWorker, type JobOptions } from '../../../src/server/config/content-worker.js';
 import { JobThread } from '../../../src/server/config/job-thread.js';
+import { until } from '../../support/until.js';
 import { outcomeText } from './config-member.js';
 
 /** Replaces the threads. A job is named by its only document, and runs until the test finishes it. */
@@ -25,7 +26,7 @@ function scripted() {
     const document = { name, key: name, contentType: '', value: new Uint8Array(), confidential: false, version: 1 };
     return outcomeText(worker.run('origins', document, { owner, bytes, resultBytes: 0, until: Infinity }));
   };
-  const started = (name: string) => vi.waitUntil(() => running.get(name), { interval: 5, timeout: 5_000 });
+  const started = (name: string) => until(`${name} has started`, () => running.get(name));
   return { submit, started, running };
 }
 

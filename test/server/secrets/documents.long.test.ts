@@ -52,7 +52,7 @@ describe('a secret', () => {
           expect(views.map((view) => view.current.get(name.key)).map((d) => `${d?.version}:${d?.value}`)).toEqual(
             expected,
           ),
-        { timeout: 20_000, interval: 5 },
+        { timeout: 60_000, interval: 5 },
       );
     await config.put(password, 'one', secret);
     await have('1:one', '1:');

@@ -8,7 +8,7 @@ import { findField, isList, isObject, type Json, LongNumber, parseJson } from '.
 import { ResponseMemory } from './memory.js';
 import type { Call } from './script.js';
 
-const timeoutMs = 20_000;
+const timeoutMs = 30_000;
 /** The slowest call takes 90 s: it waits for a critical service to be deregistered. */
 const slowGraceMs = 120_000;
 const pauseMs = 100;

@@ -34,7 +34,7 @@ function send(row: Row, secret: string | undefined): Exchange {
   return exchange;
 }
 
-const soon = <T>(what: string, probe: () => T | undefined | false) => until(what, probe, 20_000, 0);
+const soon = <T>(what: string, probe: () => T | undefined | false) => until(what, probe, 60_000, 0);
 const outcomeOf = (exchange: Exchange) => soon('the response arrives', () => exchange.outcome);
 
 const widest = [

@@ -56,7 +56,7 @@ it.each(scenarios.map((each) => [each.stream, each.what, each] as const))(
     const { replica, budgets, chargedBytes } = member;
     let client: StalledClient | undefined = await stall(member);
     const isUnread = async () => idle().then(() => chargedBytes() > 0);
-    await until('the unread output counts as response buffers', isUnread, 10_000);
+    await until('the unread output counts as response buffers', isUnread);
     const whileStalled = await liveBytes();
     const charged = chargedBytes();
     expect(client.isOpen()).toBe(true);
@@ -70,7 +70,7 @@ it.each(scenarios.map((each) => [each.stream, each.what, each] as const))(
       replica.hub.size,
       replica.openSnapshots,
     ];
-    await expect.poll(held, { timeout: 10_000 }).toEqual([0, 0, 0, 0, 0]);
+    await expect.poll(held).toEqual([0, 0, 0, 0, 0]);
     const freed = whileStalled - (await liveBytes());
     // The charge can overestimate the memory, and memory that a cache shares is not freed.
     expect(Math.min(charged, freed)).toBeLessThan(maxBytes);
