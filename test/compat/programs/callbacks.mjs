@@ -57,13 +57,8 @@ const steps = {
   },
   async zeroWeight() {
     const instance = { namespace, service: 'web', id: 'a', address: '127.0.0.1', port: 80 };
-    // The client of 0.11.0 sends it, and members accept it. Later clients reject it.
-    const registration = await registry.register({ ...instance, weight: 0 }).catch((error) => {
-      assert.match(String(error), /weight must be 1 to 10000/);
-      return registry.register(instance);
-    });
-    assert.deepEqual((await registry.listInstances(namespace, 'web')).map(({ weight }) => weight), [100]);
-    await registration[Symbol.asyncDispose]();
+    await assert.rejects(async () => registry.register({ ...instance, weight: 0 }), /weight must be 1 to 10000/);
+    assert.deepEqual(await registry.listInstances(namespace, 'web'), []);
   },
 };
 

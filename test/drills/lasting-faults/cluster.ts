@@ -63,8 +63,8 @@ export class FaultCluster {
     for (const name of names) await this.certificates.addMember(name, [hostNameOf(name)]);
     const settings = {
       data: 'data',
-      // The drill enables authentication itself. The last release starts open, and lacks the setting.
-      ...(this.installed.client === undefined && { auth: 'off' }),
+      // The drill enables authentication itself.
+      auth: 'off',
       consul: { namespace: subject.namespace },
       dns: { maxStale: `${maxStaleMs}ms` },
       // The libraries and the agents use TLS. This process and the plain gRPC example have none.

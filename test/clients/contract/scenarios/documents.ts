@@ -56,7 +56,6 @@ export const documents: readonly Scenario[] = [
     name: 'text has no byte order mark',
     covers: ['without its byte order mark'],
     except: ['Parses bytes'],
-    after: { libraries: '0.11.0' },
     async run(s) {
       const program = await s.watching();
       await s.put('\uFEFFtwo');
@@ -130,7 +129,6 @@ export const documents: readonly Scenario[] = [
   {
     name: 'a failing listener rejects the version, which stays the value',
     covers: ['If one fails, the version is reported as rejected'],
-    after: { libraries: '0.11.0' },
     async run(s) {
       const program = await s.watching();
       await program.run('listen', { name: s.document });
@@ -144,7 +142,6 @@ export const documents: readonly Scenario[] = [
   {
     name: 'an error about a secret is logged and reported without its message',
     covers: ['For a secret, the message is withheld', 'the error of a cache file'],
-    after: { libraries: '0.11.0', members: '0.11.0' },
     async run(s) {
       await s.fixtures.masterKey();
       const put = (value: string) => s.admin.config.put(s.document, value, { secret: true });

@@ -53,7 +53,6 @@ export const encryption: readonly Scenario[] = [
   {
     name: 'an https endpoint uses TLS in any spelling',
     covers: ['never falls back'],
-    after: { libraries: '0.11.0' },
     async run(s) {
       const { env } = await s.login([`config read ${s.document}`]);
       const { endpoint, firstBytes } = await tap(s, sources.plain);
@@ -73,7 +72,6 @@ export const encryption: readonly Scenario[] = [
   {
     name: 'sends its token in plain text only while the member accepts that',
     covers: ['after an anonymous request'],
-    after: { libraries: '0.11.0' },
     async run(s) {
       const { admin, env } = await s.login([`config read ${s.document}`]);
       const [secure, way] = [await s.fixtures.secure(), await tap(s, sources.tlsOnly)];
@@ -102,7 +100,6 @@ export const encryption: readonly Scenario[] = [
     name: "takes any response to its probe as consent, except a proxy's demand for TLS",
     covers: ['or a proxy'],
     except: ['Uses gRPC'],
-    after: { libraries: '0.11.0' },
     async run(s) {
       const isProbe = (path: string) => path === '/api/v1/';
       s.member.inject(responding(400, 'The plain HTTP request was sent to HTTPS port'));

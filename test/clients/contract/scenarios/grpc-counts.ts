@@ -16,7 +16,7 @@ interface Server {
 
 /** The handler does not return during the scenario. */
 const forever = 'ms=600000';
-const each = { each: 'grpcServers', after: { libraries: '0.11.0' } } as const;
+const each = { each: 'grpcServers' } as const;
 
 let calls = 0;
 

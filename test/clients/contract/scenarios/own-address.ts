@@ -8,7 +8,6 @@ import { type Stage, Unsupported } from '../stage.js';
 const [first, second] = ['10.77.0.2', '10.77.0.3'];
 const byAddress = { endpoint: `${remoteMember.ipv4}:${remoteMember.port}` };
 const byName = { endpoint: `${remoteMember.name}:${remoteMember.port}` };
-const after = { libraries: '0.11.0' };
 
 async function remoteHosts(s: Stage): Promise<RemoteHosts> {
   if (!canCreateHosts) throw new Unsupported('needs root, for network namespaces');
@@ -29,7 +28,6 @@ export const ownAddress: readonly Scenario[] = [
     name: 'programs on two hosts register their own addresses, and listen there',
     covers: ['on the route to the cluster', 'If you pass the endpoints in code'],
     except: ['Explicit instance'],
-    after,
     async run(s) {
       const [hosts, service, env] = [await remoteHosts(s), s.web, { PORT: '8080' }];
       const programs = await Promise.all([
@@ -72,7 +70,6 @@ export const ownAddress: readonly Scenario[] = [
   {
     name: 'replaces a wildcard address, and still listens on it',
     covers: ['A wildcard'],
-    after,
     async run(s) {
       const hosts = await remoteHosts(s);
       const start = (host: string, QUORATE_ADDRESS: string, PORT: string) =>
@@ -89,7 +86,6 @@ export const ownAddress: readonly Scenario[] = [
   {
     name: 'finds the address of an IPv6-only host, although the members have both families',
     covers: ['IPv4 before IPv6'],
-    after,
     async run(s) {
       const launcher = (await remoteHosts(s)).add(first, 'fd77::2');
       const program = await s.start({ service: s.web, launcher, via: [byName], env: unsetAddress(s) });
@@ -102,7 +98,6 @@ export const ownAddress: readonly Scenario[] = [
     name: 'registers no IPv6 address for a server on 0.0.0.0',
     covers: ['accepts only IPv4'],
     except: ['Dual-stack wildcard'],
-    after,
     async run(s) {
       const hosts = await remoteHosts(s);
       const options = { service: s.web, env: { QUORATE_ADDRESS: '0.0.0.0' } };
@@ -119,7 +114,6 @@ export const ownAddress: readonly Scenario[] = [
     name: 'accepts IPv6 connections on 0.0.0.0',
     covers: ['accepts only IPv4'],
     only: 'Dual-stack wildcard',
-    after,
     async run(s) {
       const hosts = await remoteHosts(s);
       const [launcher, env] = [hosts.add(first, 'fd77::2'), { QUORATE_ADDRESS: '0.0.0.0' }];
@@ -133,7 +127,6 @@ export const ownAddress: readonly Scenario[] = [
     name: 'keeps its ID while DNS is down, and so finds the cache files that are named after it',
     covers: ['Its ID is then made of'],
     except: ['Explicit instance'],
-    after,
     async run(s) {
       const hosts = await remoteHosts(s);
       const options = { service: s.web, launcher: hosts.add(first), via: [byName], env: { PORT: '8080' } };
@@ -153,7 +146,6 @@ export const ownAddress: readonly Scenario[] = [
   {
     name: 'registers the right one of its addresses once DNS is back',
     covers: ['registers once it has a route'],
-    after,
     async run(s) {
       const hosts = await remoteHosts(s);
       const launcher = hosts.add(first);

@@ -47,7 +47,6 @@ export const registration: readonly Scenario[] = [
     name: 'rejects the weight 0, which members would take for the default',
     covers: ['The weight is 0'],
     except: ['Zero is unset'],
-    after: { libraries: '0.11.0' },
     async run(s) {
       const program = await s.start({ service: s.web, id: 'mine', weight: 0 });
       await assert.rejects(program.run('register'), /weight must be 1 to 10000.*drain/);

@@ -1,11 +1,5 @@
 /** Finds the commands and flags that a release documents, and those that this version has. */
 
-/** The CLI reference of 0.11.0 lists these aliases, but its manual calls them old names. */
-const oldNames = new Set([
-  ...['finish', 'back', 'hold', 'next', 'who', 'forget'].map((name) => `config ${name}`),
-  'service subscribers',
-]);
-
 /** Returns the long flags of each command in docs/reference/cli.md, by each of the command's names, such as `config ls`. */
 export function documentedCommands(reference: string): Map<string, string[]> {
   const commands = new Map<string, string[]>();
@@ -15,8 +9,7 @@ export function documentedCommands(reference: string): Map<string, string[]> {
     if (path === 'options') commands.set('', flags.splice(0));
     const parents = path.split(' ').slice(0, -1);
     const names = help.split(/\s/)[parents.length + 2]?.split('|') ?? [];
-    for (const command of names.map((name) => [...parents, name].join(' ')))
-      if (!oldNames.has(command)) commands.set(command, flags);
+    for (const name of names) commands.set([...parents, name].join(' '), flags);
   }
   if (!commands.has('')) throw new Error('cannot parse the CLI reference');
   return commands;
