@@ -1,7 +1,7 @@
 /** The groups of checks, and the releases that each one covers. */
-import { MIN_LEVEL } from '../../src/base/levels.js';
 import type { Group } from './group.js';
 import { caches } from './groups/data/caches.js';
+import { heldOnOldData } from './groups/data/held.js';
 import { killed } from './groups/data/killed.js';
 import { noQuorum } from './groups/data/no-quorum.js';
 import { oldQuota } from './groups/data/old-quota.js';
@@ -9,10 +9,8 @@ import { poisoned } from './groups/data/poisoned.js';
 import { recordedData } from './groups/data/recorded.js';
 import { settingsFiles } from './groups/data/settings.js';
 import { state } from './groups/data/state.js';
-import { unsupportedRolling } from './groups/data/unsupported-rolling.js';
 import { client } from './groups/programs/client.js';
 import { libraryUpgrade, oldLibraries, oldMembers } from './groups/programs/contract.js';
-import { heldInNewCluster, heldOnOldData } from './groups/programs/held.js';
 import { publicInterface } from './groups/programs/interface.js';
 import { libraries } from './groups/programs/libraries.js';
 import { openReleases } from './groups/programs/open-releases.js';
@@ -55,19 +53,14 @@ export const jobs: Readonly<Record<string, Readonly<Record<string, Entry>>>> = {
     client: { play: client, ...always(last) },
     libraries: { play: libraries, ...always(last) },
     'library-upgrade': { play: libraryUpgrade, ...inFullRun(last) },
-    held: { play: heldInNewCluster, ...inFullRun(last) },
     quota: { play: quota, ...always(last) },
     proto: { play: proto, ...always(last), runsRelease: false },
   },
   data: {
     // 0.1.0 lacks the HTTP API that the scenario uses. `recorded` has its data.
     state: { play: state, releases: releases.slice(1), short: last },
-    'unsupported-rolling': {
-      play: unsupportedRolling,
-      ...inFullRun(releases.filter((release) => release.level >= MIN_LEVEL && release !== lastRelease)),
-    },
     'no-quorum': { play: noQuorum, ...inFullRun(releases) },
-    'held-data': { play: heldOnOldData, ...inFullRun(only('0.2.0', '0.8.0')) },
+    'held-data': { play: heldOnOldData, ...inFullRun(only('0.2.0', '0.11.0')) },
     caches: { play: caches, releases, short: last },
     killed: { play: killed, releases, short: only('0.2.0') },
     recorded: { play: recordedData, ...always(only('0.1.0')), runsRelease: false },

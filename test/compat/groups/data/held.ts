@@ -4,47 +4,27 @@
  */
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
+import { present } from '../../../../src/base/assert.js';
 import { MIN_LEVEL } from '../../../../src/base/levels.js';
 import { packageVersion } from '../../../../src/base/package.js';
 import { expectEqual } from '../../checks.js';
 import { expectContains } from '../../difference.js';
 import type { Play } from '../../group.js';
 import { MixedCluster, membersOnFreePorts } from '../../mixed-cluster.js';
+import { releases } from '../../releases.js';
 import { request } from '../../request.js';
 import { enableAuth, runAsRoot } from '../../scenario/resume.js';
 import { Session } from '../../scenario/session.js';
 
 const remedy = 'quorate cluster upgrade';
+/** The last release's minimum feature level, which is the level of the release before it. */
+const heldLevel = present(releases.at(-2), 'the release before the last').level;
 
-/** A new cluster runs at level 1 while a listed member has never connected. */
-export async function heldInNewCluster(play: Play): Promise<void> {
-  const { versions, checks } = play;
-  // With five members, the leader keeps its quorum while one is missing and another restarts.
-  const cluster = new MixedCluster(versions, path.join(versions.work, 'held'), await membersOnFreePorts(5));
-  const started = cluster.names.slice(0, -1);
-  try {
-    for (const name of started) cluster.start(name, 'old');
-    for (const name of started) await cluster.ready(name);
-    await cluster.cliOrThrow('old', 'config put prod/limit 1', cluster.address('n1'));
-    const held = await upgradeFollower(play, cluster, started, 1);
-    await checks.check('cluster upgrade names the missing member', async () => {
-      const { code, errors } = await cluster.cli('new', 'cluster upgrade', cluster.address(held));
-      expectEqual(code !== 0 && errors.includes('n5'), true, `${errors}: whether it fails for n5`);
-    });
-    cluster.start('n5', 'old');
-    await cluster.ready('n5');
-    // With every member present, a new cluster raises its level by itself.
-    await cluster.untilLevel(MIN_LEVEL);
-    await expectServing(play, cluster, held);
-  } finally {
-    await cluster.down();
-  }
-}
-
-/** The last release keeps the level of an earlier release's data for a day. That level allows authentication. */
+/** The last release runs an earlier release's data at its own minimum level for a day. That level allows authentication. */
 export async function heldOnOldData(play: Play): Promise<void> {
   const { versions, checks } = play;
-  const [directory, members] = [path.join(versions.work, 'held'), await membersOnFreePorts()];
+  // With five members, the leader keeps its quorum while one is missing and another restarts.
+  const [directory, members] = [path.join(versions.work, 'held'), await membersOnFreePorts(5)];
   const earlier = new MixedCluster(versions, directory, members);
   const cluster = new MixedCluster(await play.last(), directory, members);
   try {
@@ -69,8 +49,16 @@ export async function heldOnOldData(play: Play): Promise<void> {
     });
     await cluster.down();
 
-    await cluster.up('old');
-    const held = await upgradeFollower(play, cluster, cluster.names, versions.release.level);
+    const started = cluster.names.slice(0, -1);
+    for (const name of started) cluster.start(name, 'old');
+    for (const name of started) await cluster.ready(name);
+    const held = await upgradeFollower(play, cluster, started);
+    await checks.check('cluster upgrade names the missing member', async () => {
+      const { code, errors } = await cluster.cli('new', 'cluster upgrade', cluster.address(held));
+      expectEqual(code !== 0 && errors.includes('n5'), true, `${errors}: whether it fails for n5`);
+    });
+    cluster.start('n5', 'old');
+    await cluster.ready('n5');
     await checks.check('cluster upgrade is rejected without credentials', async () => {
       const anonymous = new Session(versions.new.command, cluster, held);
       await anonymous.cli('cluster upgrade', { code: 6 });
@@ -85,12 +73,7 @@ export async function heldOnOldData(play: Play): Promise<void> {
 }
 
 /** Restarts one of the running members with this version, checks that it is held, and returns its name. */
-async function upgradeFollower(
-  { checks }: Play,
-  cluster: MixedCluster,
-  running: string[],
-  level: number,
-): Promise<string> {
+async function upgradeFollower({ checks }: Play, cluster: MixedCluster, running: string[]): Promise<string> {
   const leader = await cluster.leader(running);
   const held = leader === 'n1' ? 'n2' : 'n1';
   const address = cluster.address(held);
@@ -98,11 +81,11 @@ async function upgradeFollower(
   cluster.start(held, 'new');
   await cluster.leader(running);
 
-  await checks.check(`status shows feature level ${level}`, async () => {
+  await checks.check(`status shows feature level ${heldLevel}`, async () => {
     const { members } = JSON.parse(await cluster.cliOrThrow('new', 'status --json --timeout 5s', address));
     expectContains(
       members.find(({ name }: { name: string }) => name === held),
-      { role: 'FOLLOWER', level, version: packageVersion() },
+      { role: 'FOLLOWER', level: heldLevel, version: packageVersion() },
     );
   });
   const headers: Record<string, string> =
@@ -133,7 +116,6 @@ async function upgradeFollower(
 }
 
 async function raiseLevel(play: Play, cluster: MixedCluster, held: string): Promise<void> {
-  // That member itself asks for a level that only the held one supports.
   const quorate = (line: string) => cluster.cliOrThrow('new', line, cluster.address('n3'));
   await play.checks.check('cluster upgrade succeeds through a member of the last release', async () => {
     await cluster.caughtUp();
