@@ -31,7 +31,7 @@ const lightJvm = ['-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC'];
 /** By the name of the library's directory in `clients`. */
 export const languages: Readonly<Record<string, Language>> = {
   python: {
-    programs: ['surface.py', 'lifecycle.py'],
+    programs: ['surface.py', 'lifecycle.py', 'rpcs.py'],
     caches: 'caches.py',
     tools: { python3: 'python3' },
     build: async (library) => (source) => ({
@@ -40,7 +40,7 @@ export const languages: Readonly<Record<string, Language>> = {
     }),
   },
   go: {
-    programs: ['surface.go', 'lifecycle.go'],
+    programs: ['surface.go', 'lifecycle.go', 'rpcs.go'],
     caches: 'caches.go',
     tools: { go: 'golang from backports, or run .ci/install-go' },
     async build(library, cwd, sources) {
@@ -53,7 +53,7 @@ export const languages: Readonly<Record<string, Language>> = {
     },
   },
   java: {
-    programs: ['Surface.java', 'Lifecycle.java', 'Containers.java'],
+    programs: ['Surface.java', 'Lifecycle.java', 'Containers.java', 'Rpcs.java'],
     caches: 'Caches.java',
     tools: { javac: 'default-jdk-headless', mvn: 'maven' },
     async build(library, directory, sources) {

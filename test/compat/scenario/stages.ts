@@ -6,6 +6,7 @@ import { stage050 } from './added-in-050.js';
 import { stage060 } from './added-in-060.js';
 import { stage070 } from './added-in-070.js';
 import { stage080 } from './added-in-080.js';
+import { stage0120 } from './added-in-0120.js';
 import { read020, read030 } from './read.js';
 import { rest020, rest030 } from './rest.js';
 import { type Steps, steps020, steps030 } from './resume.js';
@@ -33,6 +34,7 @@ const stages: readonly Stage[] = [
   stage060,
   stage070,
   stage080,
+  stage0120,
 ];
 
 /** Returns members with the listeners that the release's stages use. */

@@ -150,6 +150,25 @@ retention: {compaction: false, deletedDocuments: false}
 ${plainMember(ports)}dns: {maxStale: 30s}
 `,
   },
+  {
+    release: '0.12.0',
+    title: 'every added key',
+    ...{ member: 'n1', host: '127.0.0.1', data: 'data/n1' },
+    text: (ports) => `cluster: ${certifiedCluster}
+${plainMember(ports)}auth: off
+consul: {ignoreScopes: true}
+checks: {allow: [0.0.0.0/0, "::/0", 169.254.1.0/24]}
+webhooks: {allow: [0.0.0.0/0, "::/0", 169.254.1.0/24]}
+`,
+  },
+  ...['auto', 'false'].map(
+    (auth): SettingsFile => ({
+      release: '0.12.0',
+      title: `auth set to ${auth}`,
+      ...{ member: 'n1', host: '127.0.0.1', data: 'data/n1' },
+      text: (ports) => `cluster: ${certifiedCluster}\n${plainMember(ports)}auth: ${auth}\n`,
+    }),
+  ),
 ];
 
 export async function settingsFiles({ versions, checks }: Play): Promise<void> {

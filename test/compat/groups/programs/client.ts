@@ -23,6 +23,7 @@ const programs = [
   'remains',
   'signals',
   'callbacks',
+  'services',
 ];
 
 export async function client(play: Play): Promise<void> {
