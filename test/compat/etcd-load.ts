@@ -5,8 +5,11 @@ import { type Raw, valueAt } from './raw.js';
 
 const keys = 20;
 const pauseMs = 60;
-const callMs = 5_000;
-const maxAttempts = 300;
+const maxAttempts = 600;
+/** The watch moves to the next member after this many responses. */
+const responsesPerStream = 40;
+/** Written last, to end the watch. */
+const lastKey = 'etcd/last';
 /** How long the watch may take to see the last write. */
 const lateMs = 60_000;
 
@@ -42,15 +45,14 @@ export class EtcdLoad {
       await this.put(`etcd/${i % keys}`, String(i), i);
       await delay(pauseMs);
     }
+    await this.put(lastKey, '', 0);
   }
 
   private async put(key: string, value: string, at: number): Promise<void> {
     const request = { key: Buffer.from(key), value: Buffer.from(value) };
     for (let attempt = 0; attempt < maxAttempts; attempt++) {
       try {
-        const put = this.member(at + attempt).call<{ header: { revision: string } }>('etcdserverpb.KV/Put', request, {
-          timeoutMs: callMs,
-        });
+        const put = this.member(at + attempt).call<{ header: { revision: string } }>('etcdserverpb.KV/Put', request);
         const { header } = await put;
         this.acknowledged.set(key, value);
         this.written.set(Number(header.revision), `${key}=${value}`);
@@ -62,27 +64,23 @@ export class EtcdLoad {
     }
   }
 
-  private get lastWritten(): number {
-    return Math.max(0, ...this.written.keys());
-  }
-
   /** Watches until the last write has been seen. */
   private async watch(): Promise<void> {
     let next = 1;
-    const done = () => this.writes.signal.aborted && next > this.lastWritten;
-    for (let at = 0; !done() && !this.watches.signal.aborted; at++) {
+    let isDone = false;
+    for (let at = 0; !isDone && !this.watches.signal.aborted; at++) {
       const range = { key: Buffer.from('etcd/'), range_end: Buffer.from('etcd0'), start_revision: next };
       const take = (responses: readonly WatchResponse[]) => {
         for (const { kv } of responses.at(-1)?.events ?? []) {
           this.seen.set(Number(kv.mod_revision), `${kv.key}=${kv.value}`);
           next = Number(kv.mod_revision) + 1;
+          isDone ||= String(kv.key) === lastKey;
         }
-        return done();
+        return isDone || responses.length === responsesPerStream;
       };
-      const options = { timeoutMs: 3_000 };
-      // A stream ends when its member stops or its timeout expires. The next one resumes after the last event.
+      // A stream also ends when its member stops. The next one resumes after the last event.
       await this.member(at)
-        .stream('etcdserverpb.Watch/Watch', { create_request: range }, take, options)
+        .stream('etcdserverpb.Watch/Watch', { create_request: range }, take)
         .catch(() => {});
       await delay(50);
     }

@@ -6,6 +6,7 @@ import { clientId, SsoProvider } from '../../support/sso-provider.js';
 import { expectEqual } from '../checks.js';
 import { expectContains } from '../difference.js';
 import { request } from '../request.js';
+import { retryIfStarved, slowIssuer } from '../slow-host.js';
 import { readLists } from './read.js';
 import { enableAuth, runAsRoot, type Steps } from './resume.js';
 import type { Session } from './session.js';
@@ -45,7 +46,11 @@ async function issuers(session: Session): Promise<void> {
 }
 
 /** The first login creates the user carol. */
-async function singleSignOn(session: Session): Promise<void> {
+function singleSignOn(session: Session): Promise<void> {
+  return retryIfStarved('single sign-on', slowIssuer, () => logIn(session));
+}
+
+async function logIn(session: Session): Promise<void> {
   const started = await session.http('POST /api/v1/session/sso', { redirectUri });
   const { url, flow } = z.object({ url: z.string(), flow: z.string() }).parse(started);
   const callback = await (await ssoProvider()).visit(url);

@@ -1,9 +1,10 @@
 /** The stage of the scenario for 0.6.0. */
 import * as z from 'zod';
 import { until } from '../../support/until.js';
-import { expectEqual } from '../checks.js';
+import { expectEqual, messageOf } from '../checks.js';
 import { expectContains } from '../difference.js';
 import { request } from '../request.js';
+import { retryIfStarved, timeLimitsOf } from '../slow-host.js';
 import type { Steps } from './resume.js';
 import type { Session } from './session.js';
 import type { Stage } from './stages.js';
@@ -13,6 +14,8 @@ const service = '/api/v1/services/port/crane';
 const hourMs = 3_600_000;
 const origin = { kind: 'region', name: 'us' };
 const local = { address: '127.0.0.9', port: 80, ttlMs: hourMs };
+/** Canary analysis may roll a release back if its canary has been gone for this long. */
+const canaryGoneMs = 15_000;
 const pushed = ['a', 'b'];
 const schemas = [{ type: 'object' }, { type: 'object', required: ['n'] }].map((each) => JSON.stringify(each));
 
@@ -35,9 +38,11 @@ async function keepEntry(session: Session, name: string): Promise<void> {
 
 /** Sends a request whose response depends on timing, and so stays out of the transcript. */
 export async function unrecorded(session: Session, method: string, path: string, body?: object): Promise<unknown> {
-  const { status, text } = await request(session.address, { method, path: session.fill(path), body });
-  expectEqual(status, 200, `${method} ${path}: ${text.slice(0, 200)}: status`);
-  return JSON.parse(text);
+  return retryIfStarved(`${method} ${path}`, timeLimitsOf(method), async () => {
+    const { status, text } = await request(session.address, { method, path: session.fill(path), body });
+    expectEqual(status, 200, `${method} ${path}: ${text.slice(0, 300)}: status`);
+    return JSON.parse(text);
+  });
 }
 
 /** One change of three requests: two documents, and their schema. */
@@ -65,23 +70,38 @@ async function analyzedRelease(session: Session): Promise<void> {
   await session.http('PUT /api/v1/documents/port/quota', json({ n: 1 }));
   const policy = { steps: [{ count: 1, forMs: hourMs }], tolerate: ['refusals'] };
   await session.http('PUT /api/v1/policies/port/quota', policy);
+  await retryIfStarved('the analyzed release', /^the canary stalled/, (attempt) => runCanary(session, attempt + 1));
+}
 
+async function runCanary(session: Session, n: number): Promise<void> {
   const Polled = z.object({ documents: z.array(z.object({ tag: z.string() })) });
   let tag: string | undefined;
+  let polledAt = performance.now();
+  let longestGapMs = 0;
   const poll = async (fields: object) => {
     const body = { consumer: 'crane-1', documents: [{ name: 'port/quota', tag }], ...fields };
     const polled = await unrecorded(session, 'POST', '/api/v1/processes/p2/poll', body);
     tag = Polled.parse(polled).documents[0]?.tag ?? tag;
+    longestGapMs = Math.max(longestGapMs, performance.now() - polledAt);
+    polledAt = performance.now();
   };
   await poll({});
-  const rollout = { changes: [{ key: 'quota', ...json({ n: 2 }) }], tolerate: ['slowdown'] };
+  const rollout = { changes: [{ key: 'quota', ...json({ n }) }], tolerate: ['slowdown'] };
   const { release } = Started.parse(await unrecorded(session, 'POST', '/api/v1/releases/port', rollout));
   session.values.set('analyzed', String(release.id));
-  await until('the history has the outcomes', async () => {
-    await poll({ calls: 4, outcomes: { calls: 4, refused: 1, hung: 0, durations: [0, 3] } });
-    return (await sampleWithOutcomes(session)) !== undefined;
-  });
-  await unrecorded(session, 'POST', '/api/v1/releases/port/{analyzed}/move', { move: 'BACK' });
+  const abort = () => unrecorded(session, 'POST', '/api/v1/releases/port/{analyzed}/move', { move: 'BACK' });
+  try {
+    await until('the history has the outcomes', async () => {
+      await poll({ calls: 4, outcomes: { calls: 4, refused: 1, hung: 0, durations: [0, 3] } });
+      return (await sampleWithOutcomes(session)) !== undefined;
+    });
+    await abort();
+  } catch (error) {
+    if (Math.max(longestGapMs, performance.now() - polledAt) < canaryGoneMs) throw error;
+    // The release may have ended already.
+    await abort().catch(() => {});
+    throw new Error(`the canary stalled: ${messageOf(error)}`);
+  }
   await poll({ exit: { cause: 'orderly' }, leaving: true });
 }
 

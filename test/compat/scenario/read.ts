@@ -1,6 +1,7 @@
 /** Reads the records of write.ts through every protocol, into the session's transcript. */
 import { Client } from '../../protocols/zookeeper/client.js';
 import type { Session } from './session.js';
+import { zooKeeperTimeoutMs } from './write.js';
 
 const nativePaths = [
   'namespaces',
@@ -84,7 +85,7 @@ export async function read020(session: Session): Promise<void> {
   for (const path of eurekaPaths) await session.http(`GET /eureka/${path}`);
   await session.cli('token list --for ann --json');
 
-  const client = await Client.open(session.address);
+  const client = await Client.openWithRetry(session.address, { timeoutMs: zooKeeperTimeoutMs });
   try {
     for (const path of znodes)
       for (const op of ['getData', 'getAcl', 'getChildren'] as const)

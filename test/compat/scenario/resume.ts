@@ -7,7 +7,7 @@ import { Client } from '../../protocols/zookeeper/client.js';
 import { expectEqual } from '../checks.js';
 import { expectContains } from '../difference.js';
 import type { Session } from './session.js';
-import { json, password, secret } from './write.js';
+import { json, password, secret, zooKeeperTimeoutMs } from './write.js';
 
 export type Steps = Readonly<Record<string, (session: Session) => Promise<void>>>;
 
@@ -92,10 +92,7 @@ export const steps020: Steps = {
   },
 
   async 'a ZooKeeper session reconnects, with its counters, ACLs and ephemeral node'(session) {
-    const client = await Client.open(session.address, {
-      id: leaseId(session.fill('{zooKeeperId}')),
-      password: Buffer.from(session.fill('{zooKeeperPassword}'), 'hex'),
-    });
+    const client = await resumeZooKeeperSession(session);
     try {
       expectContains(await client.must('create', '/app/job-', { mode: Mode.sequential }), {
         path: '/app/job-0000000002',
@@ -124,6 +121,19 @@ export const steps020: Steps = {
     await expectAuthEnforced(session);
   },
 };
+
+function resumeZooKeeperSession(session: Session): Promise<Client> {
+  return Client.openWithRetry(session.address, {
+    timeoutMs: zooKeeperTimeoutMs,
+    id: leaseId(session.fill('{zooKeeperId}')),
+    password: Buffer.from(session.fill('{zooKeeperPassword}'), 'hex'),
+  });
+}
+
+/** The session lasts five minutes, which a slow host can take between the records and the steps. */
+export async function renewZooKeeperSession(session: Session): Promise<void> {
+  (await resumeZooKeeperSession(session)).wire.socket.destroy();
+}
 
 export async function enableAuth(session: Session): Promise<void> {
   session.writeFile('password', password);

@@ -8,6 +8,7 @@ import { run } from '../processes.js';
 import type { Raw } from '../raw.js';
 import type { Release } from '../releases.js';
 import { request } from '../request.js';
+import { patient, rejectedAsSlow, retryIfStarved, timeLimitsOf } from '../slow-host.js';
 
 interface HttpOptions {
   readonly status?: number;
@@ -47,9 +48,14 @@ export class Session {
   ): Promise<unknown> {
     const [method = '', path = ''] = this.fill(route).split(' ');
     const authorization = token ? `Bearer ${this.fill(token)}` : login && `Basic ${btoa(login)}`;
-    const headers = { accept: 'application/json', ...(authorization && { authorization }), ...given };
-    const response = await request(this.address, { method, path, body, lines, headers });
-    expectEqual(response.status, status, `${route}: ${response.text.slice(0, 200)}: status`);
+    // The etcd gateway would give up after 7 s.
+    const deadline = path.startsWith('/v3/') && { 'grpc-timeout': '60S' };
+    const headers = { accept: 'application/json', ...deadline, ...(authorization && { authorization }), ...given };
+    const response = await retryIfStarved(route, timeLimitsOf(method), async () => {
+      const received = await request(this.address, { method, path, body, lines, headers });
+      expectEqual(received.status, status, `${route}: ${received.text.slice(0, 300)}: status`);
+      return received;
+    });
     this.requests.push(`${method} ${path.split('?')[0]}`);
     const parsed = parse(response.text);
     this.note(route, { type: response.type, body: parsed });
@@ -61,9 +67,11 @@ export class Session {
     const cwd = this.cluster.directory;
     // XDG_CONFIG_HOME keeps the scenario's contexts out of the user's own file.
     const options = { cwd, env: { QUORATE_ENDPOINTS: endpoints, XDG_CONFIG_HOME: cwd } };
-    const ran = await run([...this.command, ...wordsOf(this.fill(line))], options);
-    expectEqual(ran.code, code, `quorate ${line}: ${(ran.errors || ran.output).slice(-200)}: exit code`);
-    const parsed = parse(ran.output);
+    const parsed = await retryIfStarved(`quorate ${line}`, rejectedAsSlow, async () => {
+      const ran = await run([...this.command, ...wordsOf(`${patient} ${this.fill(line)}`)], options);
+      expectEqual(ran.code, code, `quorate ${line}: ${(ran.errors || ran.output).slice(-300)}: exit code`);
+      return parse(ran.output);
+    });
     // Output without --json is for people, and may change.
     if (line.includes('--json')) this.note(`quorate ${line}`, parsed);
     return parsed;

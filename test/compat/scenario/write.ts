@@ -8,7 +8,7 @@ import type { Session } from './session.js';
 export const password = 'correct horse battery';
 export const secret = 'a sealed value';
 /** The maximum session timeout that a ZooKeeper client may request. */
-const zooKeeperTimeoutMs = 300_000;
+export const zooKeeperTimeoutMs = 300_000;
 
 const withId = z.object({ id: z.number() });
 
@@ -124,7 +124,7 @@ async function eureka(session: Session): Promise<void> {
 }
 
 async function zooKeeper(session: Session): Promise<void> {
-  const client = await Client.open(session.address, { timeoutMs: zooKeeperTimeoutMs });
+  const client = await Client.openWithRetry(session.address, { timeoutMs: zooKeeperTimeoutMs });
   try {
     await client.must('create', '/app', { data: 'first' });
     await client.must('setData', '/app', { data: 'second' });

@@ -9,6 +9,7 @@ import { Session } from '../../scenario/session.js';
 import { readRecords, resumeSteps, scenarioMembers, writeRecords } from '../../scenario/stages.js';
 import { afterRestore, expectRestoredValues, expectSameValues } from '../../scenario/transcripts.js';
 import { createMasterKey } from '../../scenario/write.js';
+import { patient } from '../../slow-host.js';
 import type { Version } from '../../versions.js';
 import { expectDump } from './expect-dump.js';
 import { expectImportable } from './expect-importable.js';
@@ -36,7 +37,7 @@ export async function state(play: Play): Promise<void> {
   await expectAuthEnforced(writer);
   const before = await read(original, 'old');
   const { members: _, ...contents } = await dump(original.raw('n1'));
-  const exported = await original.cliOrThrow('old', 'export');
+  const exported = await original.cliOrThrow('old', `export ${patient}`);
   await enableAuth(writer);
   await runAsRoot(writer, 'snapshot save ../restored/old.snapshot');
   await original.down();

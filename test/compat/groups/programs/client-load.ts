@@ -37,7 +37,7 @@ export class ClientLoad {
   ) {}
 
   static async start(versions: Versions, version: Version, endpoints: string): Promise<ClientLoad> {
-    const command = [process.execPath, 'programs/load.mjs', endpoints, `by-${version}`];
+    const command = [process.execPath, 'programs/load.mjs', endpoints, `by-${version}`, String(minPuts)];
     const child = launch(command, { cwd: versions[version].directory });
     const load = new ClientLoad(child, collect(child.stdout), collect(child.stderr));
     await untilSucceeds('the load has started', () => hasEnded(child) || load.output().includes('begun'));

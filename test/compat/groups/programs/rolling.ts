@@ -8,6 +8,7 @@ import type { Play } from '../../group.js';
 import { MixedCluster } from '../../mixed-cluster.js';
 import { Raw } from '../../raw.js';
 import { RollingUpgrade, shortLog } from '../../rolling-upgrade.js';
+import { renewZooKeeperSession } from '../../scenario/resume.js';
 import { Session } from '../../scenario/session.js';
 import { resumeSteps, scenarioMembers, writeRecords } from '../../scenario/stages.js';
 import { createMasterKey } from '../../scenario/write.js';
@@ -21,6 +22,7 @@ export async function rolling({ versions, checks }: Play): Promise<void> {
   const newCli = new Session(versions.new.command, cluster, 'n1', oldCli.values);
   await createMasterKey(oldCli);
   await cluster.up('old');
+  await cluster.untilLevel(versions.release.level);
   const [old, fresh] = await Promise.all([
     ClientLoad.start(versions, 'old', cluster.endpoints),
     ClientLoad.start(versions, 'new', cluster.endpoints),
@@ -31,12 +33,14 @@ export async function rolling({ versions, checks }: Play): Promise<void> {
   await upgrade.replace('n1', 'new');
   await expectInterop(cluster, checks, 'one new, two old');
   await checks.check('a new member writes every kind of record for old ones', () => writeRecords(oldCli));
+  await renewZooKeeperSession(oldCli);
   await upgrade.lead('n3', 'an old member leads a new one');
   // n2 misses more than the log retains, so an old leader sends it a Raft snapshot. Later, a new leader sends one to an
   // old member.
   await upgrade.replace('n2', 'new', 'n3');
   await upgrade.lead('n1', 'a new member leads an old one');
   await expectInterop(cluster, checks, 'two new, one old, a new one leads');
+  await renewZooKeeperSession(oldCli);
   await upgrade.replace('n3', 'old', 'n1');
   await upgrade.replace('n3', 'new');
   await expectInterop(cluster, checks, 'all new');
@@ -47,7 +51,9 @@ export async function rolling({ versions, checks }: Play): Promise<void> {
   await etcd.expectUnharmed(checks, cluster.raw('n2'));
   await checks.check('all members have the same state', () => cluster.expectSameState());
 
+  await renewZooKeeperSession(oldCli);
   for (const { name } of members) await upgrade.replace(name, 'old');
+  await renewZooKeeperSession(oldCli);
   await checks.check('after the downgrade all members have the same state', () => cluster.expectSameState());
   for (const [name, step] of Object.entries(resumeSteps(versions.release)))
     await checks.check(`after the downgrade ${name}`, () => step(newCli));
