@@ -5,6 +5,7 @@
  *
  *    npm run chaos -- [--minutes 1] [--seed N] [--members 3] [--tls] [--keep]
  *    npm run chaos -- --last-release                       mixes in members of the last release
+ *    npm run chaos -- --busy-host                          only reports what a starved cluster may do, such as a late expiry
  *    npm run chaos -- --check DIRECTORY                    validates a saved history again
  *    npm run chaos -- --damage [--rounds 100] [--seed N]   corrupts members' files (damage/rounds.ts)
  *    npm run chaos -- --planted [--only name,…]            checks that a short chaos run finds each planted bug
@@ -30,7 +31,7 @@ import { type MemberChange, Recorder, readHistory } from './history.js';
 import { huntAll } from './planted/hunt.js';
 import { coverageLines, findingLines, reportOf } from './report.js';
 import { Traffic } from './traffic/traffic.js';
-import { validators } from './validators/index.js';
+import { onBusyHost, validators } from './validators/index.js';
 import { VersionMix } from './versions.js';
 import { divertWarnings } from './warnings.js';
 import { World } from './world.js';
@@ -50,6 +51,7 @@ const { values } = parseArgs({
     seed: { type: 'string', default: String(Math.floor(Math.random() * 1_000_000)) },
     members: { type: 'string', default: '3' },
     'last-release': { type: 'boolean', default: false },
+    'busy-host': { type: 'boolean', default: false },
     check: { type: 'string' },
     tls: { type: 'boolean', default: false },
     keep: { type: 'boolean', default: false },
@@ -70,8 +72,8 @@ else process.exitCode = (await judge(values.check, [])) ? 0 : 1;
 
 async function run(): Promise<void> {
   const { seed, minutes, members } = values;
-  const flags = `${values.tls ? ' --tls' : ''}${values['last-release'] ? ' --last-release' : ''}`;
-  const replay = `npm run chaos -- --minutes ${minutes} --seed ${seed} --members ${members}${flags}`;
+  const flags = (['tls', 'last-release', 'busy-host'] as const).flatMap((name) => (values[name] ? ` --${name}` : []));
+  const replay = `npm run chaos -- --minutes ${minutes} --seed ${seed} --members ${members}${flags.join('')}`;
   console.log(`seed ${seed}: ${replay}`);
   const directory = await mkdtemp(path.join(tmpdir(), 'quorate-chaos-'));
   const countWarnings = divertWarnings(path.join(directory, 'warnings.log'));
@@ -173,7 +175,7 @@ async function judge(directory: string, problems: readonly string[]): Promise<bo
   let violations = problems.length;
   if (problems.length === 0) {
     for (const [name, validate] of Object.entries(validators)) {
-      const finding = validate(history);
+      const finding = validate(values['busy-host'] ? onBusyHost(history) : history);
       for (const line of findingLines(name, finding)) console.log(line);
       violations += finding.violations.length;
     }

@@ -27,3 +27,12 @@ export const validators: Readonly<Record<string, (history: History) => Finding>>
   eureka: (history) => validateProtocol(history, 'eureka'),
   zookeeper: (history) => validateProtocol(history, 'zookeeper'),
 };
+
+/**
+ * A host that starves the members is a fault too, and nobody records when it begins or ends. With one that lasts the whole
+ * run, the validators count what depends on real time among their excuses, and check everything else as usual.
+ */
+export function onBusyHost(history: History): History {
+  const end = Number.POSITIVE_INFINITY;
+  return { ...history, faults: [...history.faults, { kind: 'busy host', victim: 'all', begin: 0, healed: end, end }] };
+}

@@ -12,8 +12,12 @@ import { checkExclusion } from './locks.js';
 
 export function validateProtocol({ registerCalls, lockHolds, faults }: History, protocol: Protocol): Finding {
   // A member that is cut off serves its last instances, and Eureka has no way to ask for a consistent read.
-  const mayBeStale = ({ kind, begin, end }: RegisterCall) =>
-    protocol === 'eureka' && kind === 'read' && faults.some((fault) => fault.begin <= end && begin <= fault.end);
+  // The final read waits for the cluster to recover.
+  const mayBeStale = ({ kind, begin, end, final }: RegisterCall) =>
+    protocol === 'eureka' &&
+    kind === 'read' &&
+    !final &&
+    faults.some((fault) => fault.begin <= end && begin <= fault.end);
   const all = registerCalls.filter((call) => call.protocol === protocol);
   const calls = all.filter((call) => !mayBeStale(call));
   const holds = lockHolds.filter((hold) => hold.protocol === protocol);

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { Call, History, Version, Watched, WatchedRegistry } from '../history.js';
 import { etcdDoctored } from './etcd-sample.js';
-import { validators } from './index.js';
+import { onBusyHost, validators } from './index.js';
 import { protocolDoctored } from './protocol-sample.js';
 import { sampleHistory } from './sample.js';
 
@@ -483,6 +483,36 @@ describe.each(Object.entries(doctored))('the %s validator', (name, rows) => {
     const violations = validators[name]?.(history).violations ?? [];
     expect(violations.filter((violation) => sentence.test(violation))).not.toEqual([]);
   });
+});
+
+it('a busy host excuses only the violations that depend on real time', () => {
+  const excused = Object.entries(doctored).flatMap(([name, rows]) =>
+    rows.flatMap(([promise, doctor, sentence]) => {
+      const history = sampleHistory();
+      doctor(history);
+      const { violations = [] } = validators[name]?.(onBusyHost(history)) ?? {};
+      return violations.some((violation) => sentence.test(violation)) ? [] : `${name}: ${promise}`;
+    }),
+  );
+  expect(excused).toEqual([
+    'leases: a lease never ends',
+    'leases: a lease ends late',
+    'leases: a lease that is kept alive is lost',
+    'services: a live instance is suspect',
+    // Only reads before the final one show these, and a starved member may serve those from its last state.
+    'eureka: an acknowledged write is lost',
+    'eureka: a read is stale',
+    'eureka: a value vanishes',
+    'eureka: a value was never written',
+  ]);
+});
+
+it('a busy host is no violation, and a late expiry on it is reported', () => {
+  const history = sampleHistory();
+  drop(history.sightings, ({ at }) => at === 2_500);
+  const findings = Object.values(validators).map((validate) => validate(onBusyHost(history)));
+  expect(findings.flatMap(({ violations }) => violations)).toEqual([]);
+  expect(findings.flatMap(({ excused }) => excused?.lateExpiry ?? [])).toEqual([1]);
 });
 
 it('a lease may expire late, or be lost, while the cluster is unhealthy', () => {
