@@ -63,6 +63,9 @@ test('deletes and keep-alives overtake delayed rejections, which all arrive', as
   const { api, client, connection, limit } = await startAll();
   const { ID } = await api.client.call(leaseService.leaseGrant, { TTL: '60' });
   await limit({ writesPerSecond: 0, watches: 0 });
+  // While the clock stands still, no delay ends, however slow the host is.
+  const clock = vi.spyOn(performance, 'now').mockReturnValue(performance.now());
+  onTestFinished(() => clock.mockRestore());
   let rejected = 0;
   const flood = Array.from({ length: 400 }, () => api.client.failure(kvService.put, { key }).finally(() => rejected++));
   await until('the prompt rejections arrive', () => rejected >= limits.promptRejectionsPerSecond);
@@ -76,6 +79,7 @@ test('deletes and keep-alives overtake delayed rejections, which all arrive', as
   await api.client.call(kvService.deleteRange, { key });
   expect((await connection().send('POST', '/v3/lease/keepalive', { ID })).status).toBe(200);
   expect(rejected).toBeLessThan(flood.length);
+  clock.mockRestore();
 
   const stream = api.client.bidi(watchService.watch).on('error', () => {});
   for (let i = 0; i < 2; i++) {
