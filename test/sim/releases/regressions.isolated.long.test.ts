@@ -1,8 +1,4 @@
-import { expect, test } from 'vitest';
-import { storedScenarios } from './cases.js';
-import { check } from './rates.js';
+/** The stored scenarios that do not depend on chance. Each runs on one seed. */
+import { testStored } from './stored-test.js';
 
-test.each(storedScenarios().map((each) => [each.title, each] as const))('%s', async (_, scenario) => {
-  const { failure, misses, seeds } = await check(scenario);
-  expect(failure, `seeds ${misses.join(', ')} of ${seeds} missed`).toBeUndefined();
-});
+testStored(({ rate }) => rate === undefined);
