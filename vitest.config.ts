@@ -26,7 +26,7 @@ const modelsNamed = (name: string) =>
 const models = modelsNamed('*');
 const modelTimeouts = { testTimeout: 900_000, hookTimeout: 900_000 };
 /** A drill's programs lose their leases if other tests starve them, so drills run last and alone. */
-const drills = ['test/drills/**/*.long.test.ts', 'test/clients/{contract,ways}.long.test.ts'];
+const drills = ['test/drills/**/*.long.test.ts', 'test/clients/contract.long.test.ts'];
 
 /** Watch mode and coverage follow the source files. */
 const needsSources = !process.argv.includes('run') || process.argv.some((word) => word.startsWith('--coverage'));

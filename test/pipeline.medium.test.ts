@@ -48,31 +48,7 @@ function runAmong(files: Record<string, string>, script: string, ...args: string
   return spawnSync(process.execPath, [path.resolve('.ci', script), ...args], { cwd, encoding: 'utf8' });
 }
 
-test('a quick or medium test depends on the runtime if it or a module that it imports uses it', () => {
-  const selected = {
-    'test/addon.test.ts': "import { Level } from 'level';",
-    'test/e2e/any.test.ts': '',
-    'test/global.test.ts': 'await fetch(url);',
-    'test/module.test.ts': "import {\n  listen,\n} from '../src/listener.js';",
-    'test/new-built-in.test.ts': "await import('node:quic');",
-    'test/slower.medium.test.ts': "import { createServer } from 'node:net';",
-  };
-  const others = {
-    'src/listener.ts': "import { createServer } from 'node:net';",
-    'src/pure.ts': "import type { Socket } from 'node:net';\nimport path from 'node:path';",
-    'test/pure.test.ts': "import { parse } from '../src/pure.js';",
-    'test/slow.long.test.ts': "import { createServer } from 'node:net';",
-  };
-  const { stdout } = runAmong({ ...selected, ...others }, 'runtime-tests.mjs');
-  expect(stdout.trim().split('\n')).toEqual(Object.keys(selected));
-});
-
-test('every version of Node.js runs a failover, and the tests of the heap, storage and the network', () => {
-  const { stdout } = spawnSync(process.execPath, ['.ci/runtime-tests.mjs'], { encoding: 'utf8' });
-  for (const name of ['e2e/failover', 'base/system/memory.medium', 'storage/leveldb-iterator', 'net/grpc/interop'])
-    expect(stdout).toContain(`test/${name}.test.ts\n`);
-});
-
+const run = { durations: {}, seconds: 0, hostCpu: 0 };
 const quick = JSON.stringify({
   numPassedTests: 2,
   numFailedTests: 0,
@@ -84,36 +60,51 @@ test.each([
   ['failed checks', { 'compat.json': '{"passed":3,"failed":2}', 'compat.failed': '' }, '5 passed, 2 failed'],
   ['a broken report', { 'compat.json': '{' }, '2 passed, 1 failed'],
   ['an uncaught error and a failed step', { 'quick.failed': '', 'fuzz.failed': '' }, '5 passed, 2 failed'],
-  ['a test file that did not run', { 'test/b.test.ts': '' }, '5 passed, 1 failed'],
+  [
+    'a test file that did not run',
+    { 'run.json': JSON.stringify({ ...run, expectedFiles: ['test/a.test.ts', 'test/b.test.ts'] }) },
+    '5 passed, 1 failed',
+  ],
   ['repeats', { 'repeats.jsonl': '{"subject":"a","reason":"slow"}\n'.repeat(2) }, '5 passed, 0 failed'],
 ])("the pipeline's report counts %s", (_, changes, lastLine) => {
-  const files = { 'test/a.test.ts': '', 'quick.json': quick, 'compat.json': '{"passed":3,"failed":0}', ...changes };
-  const { stdout, status } = runAmong(files, 'report.mjs', '--every-file', '.', 'quick', 'compat');
+  const files = { 'quick.json': quick, 'compat.json': '{"passed":3,"failed":0}', ...changes };
+  const { stdout, status } = runAmong(files, 'report.mjs', '.', 'quick', 'compat');
   expect(stdout.trim().split('\n').at(-1)).toBe(lastLine);
   expect(stdout).toContain('repeats.jsonl' in changes ? 'repeated checks: 2\n  2 x a: slow' : 'repeated checks: 0');
   expect(status).toBe(lastLine.endsWith(' 0 failed') ? 0 : 1);
 });
 
-test("the pipeline's report has the CPU time of each step, and of the 30 costliest files", () => {
+test("the pipeline's report has the CPU time of each step, of the 30 costliest files, and against the budget", () => {
   const costs = Array.from({ length: 31 }, (_, seconds) => ({ file: `test/${seconds}.test.ts`, seconds }));
   const testResults = costs.map(({ file }) => ({ name: file, startTime: 0, endTime: 2_000, assertionResults: [] }));
   const files = {
     'quick.json': JSON.stringify({ numPassedTests: 31, numFailedTests: 0, testResults }),
     'quick.cpu': costs.map((each) => JSON.stringify(each)).join('\n'),
     'quick.times': '0m0.000000s 0m0.000000s\n2m30.000000s 0m30.000000s\n',
+    'medium.times': '1m0s 0m0s',
+    'long.times': '16m0s 0m0s',
     'install.times': '0m0,000s 0m0,000s\n0m59,500s 0m0,500s',
-    'run.json': JSON.stringify({ durations: { install: 30, quick: 120 }, seconds: 150, hostCpu: 210 }),
+    'run.json': JSON.stringify({
+      durations: { install: 30, quick: 120, medium: 30, long: 600 },
+      seconds: 780,
+      hostCpu: 1230,
+    }),
   };
-  const lines = runAmong(files, 'report.mjs', '.', 'quick').stdout.split(/\n */);
+  const { stdout, status } = runAmong(files, 'report.mjs', '.', 'quick');
+  const lines = stdout.split(/\n */);
   expect(lines[1]).toBe('30 s / 2 s test/30.test.ts (quick)');
-  expect(lines.slice(30, 36)).toEqual([
+  expect(lines.slice(30, 39)).toEqual([
     '1 s / 2 s test/1.test.ts (quick)',
     'times (CPU / wall):',
     'install: 1.0 min / 0.5 min',
     'quick: 3.0 min / 2.0 min',
-    'total: 4.0 min / 2.5 min',
+    'medium: 1.0 min / 0.5 min',
+    'long: 16.0 min / 10.0 min',
+    'total: 21.0 min / 13.0 min',
     expect.stringMatching(/outside the steps.*: 0.5 min/),
+    expect.stringMatching(/: 5.00 times quick and medium .*budget is 4/),
   ]);
+  expect(status, 'the budget fails no run').toBe(0);
 });
 
 test.runIf(process.platform === 'linux')("a file's CPU time includes a detached child, running or not", async () => {

@@ -54,7 +54,10 @@ it('each section of the changelog opens with its highlights', () => {
 
 it("the platform page names CI's versions of Node.js", () => {
   const find = (file: string, pattern: RegExp) => pattern.exec(new Page(file).text)?.[1];
-  const all = find('.ci/run', /^lts=(\d+)/m);
-  const quick = `${find('package.json', /"node": ">=(\d+)/)} and ${find('deploy/Containerfile', /^ARG BASE=.*node:(\d+)/m)}`;
-  expect(new Page('docs/operations/platforms.md').text).toContain(`| ${all} | All of \`.ci/run\`. |\n| ${quick} |`);
+  const all = find('.ci/run', /^ *lts=(\d+)/m);
+  const oldest = find('package.json', /"node": ">=(\d+)/);
+  const image = find('deploy/Containerfile', /^ARG BASE=.*node:(\d+)/m);
+  const { text } = new Page('docs/operations/platforms.md');
+  for (const row of [`| ${oldest} | The [gate]`, `| ${all} | All of \`.ci/run --full\`.`, `| ${image} | The build`])
+    expect(text).toContain(row);
 });

@@ -62,7 +62,7 @@ export const allCells: readonly Cell[] = Object.entries(scenarios)
     ),
   );
 
-/** The gate's cells. gRPC for the other languages is a large download and build, so `verify -- languages` runs those. */
+/** The cells of `.ci/run --full`. gRPC for the other languages is a large download and build, so `verify -- languages` runs those. */
 export const cells = allCells.filter(
   ({ scenario, library }) => scenario.each !== 'grpcServers' || library === 'TypeScript',
 );
