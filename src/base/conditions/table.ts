@@ -1,6 +1,6 @@
 /**
  * The table of conditions: the lasting states that an operator must know about. `status`, `doctor`, the console and the
- * metrics render it. test/console/conditions.long.test.ts looks for each row in each view that does not have an exception.
+ * metrics render it. test/console/conditions.verify.ts looks for each row in each view that does not have an exception.
  */
 import {
   blockedProposals,
