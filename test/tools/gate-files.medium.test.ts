@@ -40,6 +40,15 @@ test("every entry of the gate's lists matches a file", () => {
   expect(entries.filter((entry) => !allFiles.some((file) => file.includes(entry)))).toEqual([]);
 });
 
+test("the testing page's table leads to every file outside the gate", () => {
+  const table = /^\| Change \|.*((?:\n\|.*)+)/m.exec(readFileSync('docs/internals/testing.md', 'utf8'))?.[1] ?? '';
+  const filters = [...table.matchAll(/^\|[^|]+\| `([^`]+)` \|/gm)].flatMap(([, words = '']) => words.split(' '));
+  expect(filters.filter((filter) => !allFiles.some((file) => file.includes(filter)))).toEqual([]);
+  // The row for protocols takes a name instead of a filter.
+  const outside = allFiles.filter((file) => !gateFiles.includes(file) && !/^test\/protocols\/(?!quorate)/.test(file));
+  expect(outside.filter((file) => !filters.some((filter) => file.includes(filter)))).toEqual([]);
+});
+
 test.each(['Durability', 'Linearizability'])('the tests of the guarantee %s are never repeated', (guarantee) => {
   const rows = readFileSync('docs/internals/guarantees.md', 'utf8').split('\n');
   const files = rows.find((row) => row.startsWith(`| **${guarantee}.**`))?.match(/test\/[^`]+\.test\.ts/g) ?? [];
